@@ -26,6 +26,8 @@ export interface HttpReadOptions {
 }
 
 export interface HttpWriteOptions {
+  /** The session token of an earlier result, so that no node applies the write to older data. */
+  readonly sessionToken?: string | undefined;
   /** The key of an `HttpClientError`, to resolve that write together with `url`. Default: a new key. */
   readonly idempotencyKey?: string | undefined;
   /** The node of an `HttpClientError`, to resolve that write. Default: any node. */
@@ -119,11 +121,12 @@ export class HttpClient {
   /** Performs operations on a group, named as on the command line: `counter/views`. */
   async write(group: string, request: OperationsRequest, options: HttpWriteOptions = {}): Promise<HttpWriteResult> {
     // The error of an earlier attempt can serve as the options.
-    if (!(options instanceof HttpClientError)) warnOfNames("write", options, ["idempotencyKey", "url", "signal"]);
+    if (!(options instanceof HttpClientError))
+      warnOfNames("write", options, ["sessionToken", "idempotencyKey", "url", "signal"]);
     const { idempotencyKey = crypto.randomUUID(), url, signal } = options;
     const call: Call = {
       path: pathOf(group, "operations"),
-      headers: { "content-type": "application/json", "idempotency-key": idempotencyKey },
+      headers: { "content-type": "application/json", "idempotency-key": idempotencyKey, ...sessionHeader(options) },
       body: JSON.stringify(request, refuseLossy),
       attemptMs: (request.timeoutMs ?? WAIT_MS_DEFAULT) + ANSWER_MS,
       state: { applied: url === undefined ? false : undefined, url: url && checkUrl(url), idempotencyKey },
@@ -137,10 +140,10 @@ export class HttpClient {
   async read(group: string, options: HttpReadOptions = {}): Promise<HttpReadResult> {
     // An earlier result can serve as the options.
     if (!("digest" in options || "replayed" in options)) warnOfNames("read", options, ["sessionToken", "signal"]);
-    const { sessionToken, signal } = options;
+    const { signal } = options;
     const call: Call = {
       path: pathOf(group, "value"),
-      headers: sessionToken === undefined ? {} : { "session-token": sessionToken },
+      headers: sessionHeader(options),
       attemptMs: WAIT_MS_DEFAULT + ANSWER_MS,
       state: { applied: false, url: undefined, idempotencyKey: undefined },
     };
@@ -216,6 +219,10 @@ export class HttpClient {
       return { code: "UNREACHABLE", detail: `${url} does not respond (${reason})`, applied, isTransient: true };
     }
   }
+}
+
+function sessionHeader({ sessionToken }: HttpReadOptions): Record<string, string> {
+  return sessionToken === undefined ? {} : { "session-token": sessionToken };
 }
 
 function proxyFailure(url: string, { status, ok, headers }: Response): Failure {

@@ -1,11 +1,13 @@
-/** Reads that wait first: for what a session has written or seen on any node, or for what other members know. */
+/** Requests that wait first: for what a session has written or seen on any node, or for what other members know. */
 import { ReplicationError, extendSessionToken, mergeSessionTokens, sessionTokenConcerns } from "@coppice/replication";
-import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage";
+import { type GroupId, parseGroupId } from "@coppice/storage";
 import type { GroupStatus } from "@coppice/replication";
+import { NodeInternals } from "@coppice/replication/internal";
 import type { FastifyReply } from "fastify";
+import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import { type HttpLimits, LIMITS } from "../server/limits.ts";
-import { type AnyReplica, type RouteContext, findGroup, withDeadline } from "./context.ts";
+import { type RouteContext, findGroup, withDeadline } from "./context.ts";
 
 /** The header of requests and answers that carries a session token; several are separated by commas. */
 export const SESSION_HEADER = "session-token";
@@ -18,7 +20,7 @@ export interface SessionHeaders {
 
 export interface ReadQuery {
   readonly consistency?: string;
-  readonly timeoutMs?: string;
+  readonly timeoutMs?: string | number;
 }
 
 export const sessionHeadersSchema = {
@@ -26,7 +28,7 @@ export const sessionHeadersSchema = {
   properties: {
     "session-token": {
       type: "string",
-      description: "A `Session-Token` from an earlier response: nothing older is read",
+      description: "A `Session-Token` from an earlier response: nothing older is read or changed",
     },
   },
 } as const;
@@ -41,64 +43,60 @@ export const readQueryProperties = {
 } as const;
 
 const WAIT_MS_DEFAULT = 10_000;
-const LOOK_AGAIN_MS = 50;
+const GRACE_MS = 1000;
 
-/** What a read waits for. */
-export class ReadWait {
+/** What a request must see of its group before it reads or writes. */
+export class Consistency {
+  readonly #context: RouteContext;
   readonly #token: string;
   readonly #from: number | "majority" | "all" | undefined;
-  readonly #timeoutMs: number;
-  readonly #endAt: number;
+  #timeoutMs: number;
 
   /** Throws `INVALID_TOKEN`. */
-  constructor({ consistency = "local", timeoutMs }: ReadQuery, headers: SessionHeaders, waitMsMax: number) {
+  constructor(context: RouteContext, headers: SessionHeaders, { consistency = "local", timeoutMs }: ReadQuery = {}) {
+    this.#context = context;
     this.#token = tokenOf(headers);
-    this.#timeoutMs = Math.min(timeoutMs === undefined ? WAIT_MS_DEFAULT : Number(timeoutMs), waitMsMax);
-    this.#endAt = performance.now() + this.#timeoutMs;
+    this.#timeoutMs = Math.min(Number(timeoutMs ?? WAIT_MS_DEFAULT), context.waitMsMax);
     if (consistency === "majority" || consistency === "all") this.#from = consistency;
     else this.#from = consistency === "local" ? undefined : Number(consistency);
   }
 
-  /** The group; one that the session knows and this node does not yet is waited for. Errors: as {@link findGroup}. */
-  async group(context: RouteContext, text: string): Promise<GroupStatus> {
-    const id = parseGroupId(text);
-    const isKnown = (): boolean => context.node.group(id) !== undefined;
-    if (!isKnown() && this.#token !== "" && sessionTokenConcerns(this.#token, id))
-      await this.#arrival(context, id, isKnown);
-    return findGroup(context, text);
+  /** What the wait has left of the request's timeout. */
+  get timeoutMs(): number {
+    return this.#timeoutMs;
   }
 
-  async #arrival(context: RouteContext, id: GroupId, isKnown: () => boolean): Promise<void> {
-    while (!isKnown()) {
-      context.closed.throwIfAborted();
-      if (performance.now() >= this.#endAt) {
-        const message = `the group ${formatGroupId(id)} of the session did not arrive within ${this.#timeoutMs} ms`;
-        throw new ReplicationError("TIMEOUT", message);
-      }
-      await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));
-    }
+  /**
+   * Call it before anything is concluded from the group, also that it is unknown or deleted. Fails with `TIMEOUT`,
+   * `NO_MEMBERSHIP` or `CLOSED`, and if the grant has ended meanwhile.
+   */
+  async reach(id: GroupId, grant: Grant): Promise<void> {
+    const [context, from, timeoutMs] = [this.#context, this.#from, this.#timeoutMs];
+    const sessionToken = this.#token !== "" && sessionTokenConcerns(this.#token, id) ? this.#token : undefined;
+    if (sessionToken === undefined && from === undefined) return;
+    const endAt = performance.now() + timeoutMs;
+    // The timeout of the wait itself comes first: its error says what is missing.
+    await withDeadline(context, timeoutMs + GRACE_MS, (signal) =>
+      new NodeInternals(context.node).catchUp(id, { sessionToken, from, timeoutMs, signal }),
+    );
+    this.#timeoutMs = Math.max(1, Math.ceil(endAt - performance.now()));
+    grant.checkValid();
   }
 
-  /** Waits until a replica shows what was asked for. Fails with `TIMEOUT`, `NO_MEMBERSHIP`, `CLOSED`. */
-  async before(context: RouteContext, replica: AnyReplica): Promise<void> {
-    const [token, from] = [this.#token, this.#from];
-    if (token === "" && from === undefined) return;
-    const timeoutMs = Math.max(0, Math.round(this.#endAt - performance.now()));
-    // The limits of the waits themselves come first: their errors say what is missing.
-    await withDeadline(context, context.waitMsMax, async (signal) => {
-      if (token !== "") await replica.atLeast(token, { timeoutMs, signal });
-      if (from !== undefined) await replica.readBarrier({ from, timeoutMs, signal });
-    });
+  /** {@link reach}, and then {@link findGroup}. */
+  async find(text: string, grant: Grant): Promise<GroupStatus> {
+    await this.reach(parseGroupId(text), grant);
+    return findGroup(this.#context, text);
   }
 
   /** Adds to the answer what the session has seen by now. */
-  answer(reply: FastifyReply, limits: HttpLimits, token: () => string): void {
-    answerSession(reply, limits, this.#token, token);
+  answer(reply: FastifyReply, token: () => string): void {
+    answerSession(reply, this.#context.limits, this.#token, token);
   }
 }
 
 /** The one token of a request; the empty text when it has none. Throws `INVALID_TOKEN`. */
-export function tokenOf(headers: SessionHeaders): string {
+function tokenOf(headers: SessionHeaders): string {
   const text = headers[SESSION_HEADER];
   if (text === undefined || text === "") return "";
   const tokens = text.split(",").map((part) => part.trim());
@@ -114,7 +112,7 @@ const TOKENS_MAX = 16;
  * Responds with one token for `sent` and `token`, and with the number of groups that did not fit into it. The length is
  * limited because a proxy replaces a response whose headers overflow its buffer with 502, after the write was applied.
  */
-export function answerSession(reply: FastifyReply, limits: HttpLimits, sent: string, token: () => string): void {
+function answerSession(reply: FastifyReply, limits: HttpLimits, sent: string, token: () => string): void {
   const { sessionTokenBytesMax = LIMITS.sessionTokenBytesMax.fallback } = limits;
   try {
     const { token: extended, dropped } = extendSessionToken(sent, token(), sessionTokenBytesMax);

@@ -1,16 +1,22 @@
-import type { AckLevel } from "@coppice/replication";
+import type { AckLevel, Write } from "@coppice/replication";
 import { parseGroupId } from "@coppice/storage";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ServerError } from "../../error.ts";
 import {
   type RouteContext,
   conditionally,
-  findGroup,
   openFound,
   unknownGroup,
   withDeadline,
   withReplica,
 } from "../groups/context.ts";
+import {
+  Consistency,
+  type ReadQuery,
+  type SessionHeaders,
+  readQueryProperties,
+  sessionHeadersSchema,
+} from "../groups/consistency.ts";
 import type { DocumentFormat } from "../documents/document-formats.ts";
 import { type ConditionHeaders, checkConditions, conditionHeaders, entityTag, isKnown } from "../groups/etag.ts";
 import { REVALIDATED } from "../server/caching.ts";
@@ -19,14 +25,14 @@ import { groupIdParams, partialObject } from "../server/schemas.ts";
 
 interface ReadRequest {
   readonly Params: { readonly id: string };
-  readonly Querystring: { readonly since?: string };
-  readonly Headers: { readonly "if-none-match"?: string };
+  readonly Querystring: ReadQuery & { readonly since?: string };
+  readonly Headers: SessionHeaders & { readonly "if-none-match"?: string };
 }
 
 interface WriteRequest {
   readonly Params: { readonly id: string };
   readonly Querystring: { readonly type?: string; readonly ack?: AckLevel & string };
-  readonly Headers: ConditionHeaders;
+  readonly Headers: SessionHeaders & ConditionHeaders;
   readonly Body: Buffer;
 }
 
@@ -57,7 +63,9 @@ export function documentRoutes(
         summary: "A Yjs or Automerge document as bytes, or its changes after `since`",
         tags: ["documents"],
         params: groupIdParams,
+        headers: sessionHeadersSchema,
         querystring: partialObject({
+          ...readQueryProperties,
           since: { type: "string", description: "Yjs: a state vector as Base64url. Automerge: heads" },
         }),
         response: {
@@ -68,11 +76,13 @@ export function documentRoutes(
       },
     },
     async ({ params, query, headers, grant }, reply) => {
-      const status = findGroup(context, params.id);
+      const consistency = new Consistency(context, headers, query);
+      const status = await consistency.find(params.id, grant);
       const format = formatOf(formats, status.type);
       return await withReplica(context, status, (replica): FastifyReply => {
         grant.checkValid();
         context.budgets?.work(grant.user);
+        consistency.answer(reply, () => replica.sessionToken());
         const tag = entityTag(replica.digest());
         void reply.headers({ ...REVALIDATED, etag: tag });
         if (isKnown(headers["if-none-match"], tag)) return reply.code(304).send();
@@ -82,6 +92,10 @@ export function documentRoutes(
       });
     },
   );
+  updateRoute(app, context, formats);
+}
+
+function updateRoute(app: FastifyInstance, context: RouteContext, formats: ReadonlyMap<string, DocumentFormat>): void {
   app.post<WriteRequest>(
     "/v1/groups/:id/document",
     {
@@ -90,7 +104,7 @@ export function documentRoutes(
         summary: "Applies an update to a Yjs or Automerge document, as one event",
         tags: ["documents"],
         params: groupIdParams,
-        headers: { type: "object", properties: conditionHeaders },
+        headers: { type: "object", properties: { ...sessionHeadersSchema.properties, ...conditionHeaders } },
         querystring: partialObject({
           type: {
             type: "string",
@@ -102,10 +116,16 @@ export function documentRoutes(
         response: { 200: APPLIED },
       },
     },
-    async (request) =>
-      await conditionally(context, parseGroupId(request.params.id), request.headers, () =>
+    async (request, reply) => {
+      const id = parseGroupId(request.params.id);
+      const consistency = new Consistency(context, request.headers);
+      await consistency.reach(id, request.grant);
+      const { digest, write } = await conditionally(context, id, request.headers, () =>
         apply(context, formats, request),
-      ),
+      );
+      consistency.answer(reply, () => write.sessionToken);
+      return write.result === undefined ? { digest } : { digest, warning: write.result };
+    },
   );
 }
 
@@ -113,7 +133,7 @@ async function apply(
   context: RouteContext,
   formats: ReadonlyMap<string, DocumentFormat>,
   { grant, params, query, headers, body }: FastifyRequest<WriteRequest>,
-): Promise<{ digest: string; warning?: string }> {
+): Promise<{ readonly digest: string; readonly write: Write<string | void> }> {
   // The right may end during the wait for a turn, and while the group loads.
   grant.checkValid();
   const { type, ack } = query;
@@ -141,7 +161,7 @@ async function apply(
       const write = context.userWrites.edit(user, replica, body.length, mutate, body);
       const digest = replica.digest();
       await write.catch((error: unknown) => Promise.reject(unacknowledged(error)));
-      return write.result === undefined ? { digest } : { digest, warning: write.result };
+      return { digest, write };
     } finally {
       replica.close();
     }

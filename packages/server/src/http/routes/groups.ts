@@ -6,8 +6,8 @@ import { type Grant, accessUnavailable } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import { type GroupBody, type GroupPageBody, type ValueBody, groupBody } from "../api.ts";
 import {
+  Consistency,
   type ReadQuery,
-  ReadWait,
   type SessionHeaders,
   readQueryProperties,
   sessionHeadersSchema,
@@ -96,7 +96,7 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
       return page;
     },
   );
-  app.get<{ Params: IdParams }>(
+  app.get<{ Params: IdParams; Querystring: ReadQuery; Headers: SessionHeaders }>(
     "/v1/groups/:id",
     {
       config: { needs: { scope: "read", over: "group" } },
@@ -104,12 +104,21 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
         summary: "A group without its value",
         tags: ["groups"],
         params: groupIdParams,
+        headers: sessionHeadersSchema,
+        querystring: { type: "object", properties: readQueryProperties },
         response: { 200: group },
       },
     },
-    ({ params }): GroupBody => groupBody(findGroup(context, params.id)),
+    async ({ params, query, headers, grant }): Promise<GroupBody> =>
+      groupBody(await new Consistency(context, headers, query).find(params.id, grant)),
   );
-  app.delete<{ Params: IdParams; Headers: ConditionHeaders }>(
+  deletionRoute(app, context);
+  valueRoute(app, context);
+}
+
+function deletionRoute(app: FastifyInstance, context: RouteContext): void {
+  const internals = new NodeInternals(context.node);
+  app.delete<{ Params: IdParams; Headers: ConditionHeaders & SessionHeaders }>(
     "/v1/groups/:id",
     {
       config: { needs: { scope: "write", over: "group", user: "delete" } },
@@ -117,18 +126,20 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
         summary: "Deletes a group, here and on every peer",
         tags: ["groups"],
         params: groupIdParams,
-        headers: { type: "object", properties: conditionHeaders },
+        headers: { type: "object", properties: { ...sessionHeadersSchema.properties, ...conditionHeaders } },
         response: { 204: { type: "null" } },
       },
     },
     async ({ params, headers, grant }, reply) => {
       const id = parseGroupId(params.id);
+      const consistency = new Consistency(context, headers);
+      await consistency.reach(id, grant);
       const checked = context.userWrites.isChecked(grant.user, id) ? "deletion" : undefined;
       await conditionally(context, id, headers, () => deleteGroup(context, params.id, headers, grant), checked);
+      consistency.answer(reply, () => internals.epochToken(id));
       return reply.code(204).send();
     },
   );
-  valueRoute(app, context);
 }
 
 async function deleteGroup(
@@ -186,13 +197,12 @@ function valueRoute(app: FastifyInstance, context: RouteContext): void {
       },
     },
     async ({ params, query, headers, grant }, reply) => {
-      const wait = new ReadWait(query, headers, context.waitMsMax);
-      const status = await wait.group(context, params.id);
+      const consistency = new Consistency(context, headers, query);
+      const status = await consistency.find(params.id, grant);
       return await withReplica(context, status, async (replica): Promise<ValueBody | FastifyReply> => {
-        await wait.before(context, replica);
         grant.checkValid();
         context.budgets?.work(grant.user);
-        wait.answer(reply, context.limits, () => replica.sessionToken());
+        consistency.answer(reply, () => replica.sessionToken());
         const digest = replica.digest();
         const tag = entityTag(digest);
         void reply.headers({ ...REVALIDATED, etag: tag });

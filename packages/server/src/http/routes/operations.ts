@@ -14,7 +14,7 @@ import {
   withDeadline,
   withReplica,
 } from "../groups/context.ts";
-import { type SessionHeaders, answerSession, sessionHeadersSchema, tokenOf } from "../groups/consistency.ts";
+import { Consistency, type SessionHeaders, sessionHeadersSchema } from "../groups/consistency.ts";
 import { compileOperations } from "../groups/operations.ts";
 import { type ConditionHeaders, checkConditions, conditionHeaders } from "../groups/etag.ts";
 import {
@@ -96,7 +96,11 @@ const requestSchema = {
     type: { type: "string", maxLength: 64, description: "Creates the group when it is new" },
     operations: { type: "array", minItems: 1, maxItems: OPERATIONS_MAX, items: operationSchema },
     ack: ackSchema,
-    timeoutMs: { type: "integer", minimum: 1, description: `The timeout for \`ack\`, by default ${WAIT_MS_DEFAULT}` },
+    timeoutMs: {
+      type: "integer",
+      minimum: 1,
+      description: `The timeout for the session and \`ack\`, by default ${WAIT_MS_DEFAULT}`,
+    },
     recreate: { type: "boolean", description: "Recreate a deleted group" },
     value: { type: "boolean", description: "Return the value after the operations" },
   },
@@ -136,7 +140,7 @@ export function operationRoutes(app: FastifyInstance, context: RouteContext): vo
       const id = parseGroupId(params.id);
       // Re-creating a group undoes a deletion. A token that may write may also delete.
       if (body.recreate === true && grant.user !== undefined) await holdLevel(grant, "delete", id);
-      const sent = tokenOf(headers);
+      const consistency = new Consistency(context, headers, body);
       const key = headers["idempotency-key"];
       // Two users may choose the same key.
       const owner = grant.user === undefined ? "" : `${grant.user.id}\n`;
@@ -146,14 +150,16 @@ export function operationRoutes(app: FastifyInstance, context: RouteContext): vo
         // The former write may have been committed, or the group unloaded, while the request waited for its key.
         if (claim !== undefined && (former !== undefined || context.node.group(id) === undefined))
           await context.fleet?.find(id);
-        if (former !== undefined) void reply.header("idempotent-replayed", "true");
+        if (former === undefined) await consistency.reach(id, grant);
+        else void reply.header("idempotent-replayed", "true");
+        const request = { ...body, timeoutMs: consistency.timeoutMs };
         const { sessionToken, ...answer } =
           former === undefined
             ? await conditionally(
                 context,
                 id,
                 headers,
-                () => perform(context, id, body, headers, { grant, claim, reply }),
+                () => perform(context, id, request, headers, { grant, claim, reply }),
                 context.userWrites.isChecked(grant.user, id) ? "write" : undefined,
               )
             : await replay(context, keys, id, body, former);
@@ -163,7 +169,7 @@ export function operationRoutes(app: FastifyInstance, context: RouteContext): vo
         // A replay reads the value after its wait, and the right may have ended by then.
         if (former !== undefined && !grant.isValid) throw new RequestFailure(grant.endReason, { applied: true });
         if (former !== undefined) context.budgets?.sent(reply, answer);
-        if (sessionToken !== "") answerSession(reply, context.limits, sent, () => sessionToken);
+        if (sessionToken !== "") consistency.answer(reply, () => sessionToken);
         return answer;
       } finally {
         claim?.release();

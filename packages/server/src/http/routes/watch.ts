@@ -1,5 +1,6 @@
 import type { FastifyInstance } from "fastify";
-import { type RouteContext, findGroup } from "../groups/context.ts";
+import { Consistency, type SessionHeaders, sessionHeadersSchema } from "../groups/consistency.ts";
+import type { RouteContext } from "../groups/context.ts";
 import { EventStream, eventText } from "../server/event-stream.ts";
 import { groupIdParams, partialObject } from "../server/schemas.ts";
 import { type WatchHub, type Watcher, encodedOnce } from "../groups/watch-hub.ts";
@@ -9,7 +10,7 @@ const messageOf = encodedOnce(({ event, data, id }) => eventText(event, data, id
 interface WatchRequest {
   readonly Params: { readonly id: string };
   readonly Querystring: { readonly after?: string };
-  readonly Headers: { readonly "last-event-id"?: string };
+  readonly Headers: SessionHeaders & { readonly "last-event-id"?: string };
 }
 
 /** Server-sent events: the value of a group, now and whenever it changes. */
@@ -23,6 +24,7 @@ export function watchRoutes(app: FastifyInstance, context: RouteContext, hub: Wa
         summary: "Server-sent events: the value now and after each change; `Last-Event-ID` resumes",
         tags: ["groups"],
         params: groupIdParams,
+        headers: sessionHeadersSchema,
         querystring: partialObject({
           after: { type: "string", description: "As `Last-Event-ID`: the digest that is known already" },
         }),
@@ -39,7 +41,8 @@ export function watchRoutes(app: FastifyInstance, context: RouteContext, hub: Wa
         send: (event) => stream.sendEncoded(messageOf(event)),
         end: () => stream.end(),
       };
-      const watch = await hub.watch(findGroup(context, params.id), watcher, after, grant.user);
+      const group = await new Consistency(context, headers).find(params.id, grant);
+      const watch = await hub.watch(group, watcher, after, grant.user);
       stream.begin(grant, { drained: () => watch.resume(), closed: () => watch.stop() });
     },
   );
