@@ -383,7 +383,7 @@ function addReadiness(
   if (!["serving", "caught-up"].includes(readyWhen)) {
     throw new ServerError("INVALID_OPTIONS", `readyWhen is "serving" or "caught-up", not ${JSON.stringify(readyWhen)}`);
   }
-  const readiness = new Readiness(node, readyWhen, members?.expectsPeers ?? true);
+  const readiness = new Readiness(node, readyWhen, members?.expectsPeers ?? true, members?.joining);
   app.addHook("onSend", ({ headers }, reply, _payload, done) => {
     if (headers["idempotency-key"] !== undefined) readiness.noteKeyedWrite();
     // Proxies remove `Connection`, and browsers hide it.

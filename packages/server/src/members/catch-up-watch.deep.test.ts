@@ -1,9 +1,14 @@
-import { gCounter } from "@coppice/crdt";
+import { randomBytes } from "node:crypto";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { builtinTypes, gCounter, lwwMap } from "@coppice/crdt";
+import { levelStorage } from "@coppice/storage/level";
 import { type Node, createMemoryNetwork, createNode } from "@coppice/replication";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { NodeInternals } from "@coppice/replication/internal";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { CatchUpWatch, type ReadyWhen } from "./catch-up-watch.ts";
+import { CatchUpWatch, type Joining, type ReadyWhen } from "./catch-up-watch.ts";
 
 async function write(node: Node, from: number, to: number): Promise<void> {
   for (let index = from; index < to; index++) {
@@ -12,8 +17,8 @@ async function write(node: Node, from: number, to: number): Promise<void> {
   }
 }
 
-function watchOf(node: Node, when: ReadyWhen, expectsPeers = true): CatchUpWatch {
-  const watch = new CatchUpWatch(new NodeInternals(node), when, expectsPeers);
+function watchOf(node: Node, when: ReadyWhen, expectsPeers = true, joining?: Joining): CatchUpWatch {
+  const watch = new CatchUpWatch(new NodeInternals(node), when, expectsPeers, joining);
   onTestFinished(() => watch.close());
   return watch;
 }
@@ -55,4 +60,78 @@ test("a node that finds nobody becomes ready after a while, and one that expects
   const clock = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 10_001);
   onTestFinished(() => clock.mockRestore());
   expect(watch.look()).toBeUndefined();
+});
+
+function passTime(): void {
+  const now = performance.now.bind(performance);
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + 3_600_000);
+  onTestFinished(() => clock.mockRestore());
+}
+
+/** A new member has the list of its peer's three groups, and their content is stuck on a slow line. */
+async function interruptedCopy(name: string) {
+  const network = createMemoryNetwork();
+  const directory = await mkdtemp(join(tmpdir(), "coppice-first-copy-"));
+  onTestFinished(() => rm(directory, { recursive: true, force: true }));
+  const start = async (id: string) => {
+    const storage = levelStorage(join(directory, id));
+    const node = await createNode({ types: builtinTypes, storage, transport: network.transport(id), onNotice() {} });
+    onTestFinished(() => node.close());
+    return { node, watch: watchOf(node, "serving") };
+  };
+  const [founder, joiner] = [await start("m"), await start(name)];
+  for (const id of ["a", "b", "c"])
+    await (await founder.node.open(id, lwwMap())).mutate((map) => map.set("k", randomBytes(500_000).toString("hex")));
+  network.setFaults({ bytesPerSecond: 2000 }, "m", name);
+  await joiner.node.connect("memory:/m");
+  await expect.poll(() => joiner.watch.look()).toContain("for the first time");
+  expect(founder.watch.look()).toBeUndefined();
+  await founder.node.close();
+  network.clearFaults();
+  return { start, ...joiner };
+}
+
+test.each(["a", "z"])(
+  "new member %s is not ready without its first copy, also alone and after a restart",
+  async (name) => {
+    const { start, node, watch } = await interruptedCopy(name);
+    await expect.poll(() => node.peers()).toEqual([]);
+    passTime();
+    expect(watch.look()).toContain("first copy is incomplete");
+    await node.close();
+    const again = await start(name);
+    expect(again.watch.look()).toContain("first copy is incomplete");
+    const founder = await start("m");
+    await again.node.connect("memory:/m");
+    await expect.poll(() => again.watch.look(), { interval: 1 }).toBeUndefined();
+    expect([...again.node.groups()].map(({ events }) => events)).toEqual([1, 1, 1]);
+    await Promise.all([founder.node.close(), again.node.close()]);
+    expect((await start(name)).watch.look()).toBeUndefined();
+  },
+);
+
+test("a new member whose only source is lost becomes ready when that member is removed", async () => {
+  const { node, watch } = await interruptedCopy("a");
+  await expect.poll(() => node.forgetMember("m")).toBe(true);
+  expect(watch.look()).toBeUndefined();
+});
+
+test("a group of another type does not keep a new member from becoming ready", async () => {
+  const network = createMemoryNetwork();
+  await using peer = await createNode({ types: builtinTypes, transport: network.transport("m"), onNotice() {} });
+  await using node = await createNode({ types: builtinTypes, transport: network.transport("a"), onNotice() {} });
+  await write(peer, 0, 10);
+  await (await node.open(["c", 0], lwwMap())).mutate((map) => map.set("k", 1));
+  await node.connect("memory:/m");
+  await expect.poll(() => [...node.groups()]).toHaveLength(10);
+  const watch = watchOf(node, "serving");
+  await expect.poll(() => watch.look()).toBeUndefined();
+});
+
+test("an empty member waits for its first link: briefly with an address, and without end with an invite", async () => {
+  await using node = await createNode({ types: [] });
+  const watches = [watchOf(node, "serving", true, "address"), watchOf(node, "serving", true, "invite")];
+  expect(watches.map((watch) => watch.look() === undefined)).toEqual([false, false]);
+  passTime();
+  expect(watches.map((watch) => watch.look() === undefined)).toEqual([true, false]);
 });

@@ -1,12 +1,16 @@
 // Follows a node from its start until it has what its peers had.
 import type { NodeInternals } from "@coppice/replication/internal";
 
-/** `serving`: ready unless far behind. `caught-up`: ready once it has all that its peers had. */
+/** `serving`: ready unless far behind, or in its first copy. `caught-up`: ready once it has all that its peers had. */
 export type ReadyWhen = "serving" | "caught-up";
+
+export type Joining = "invite" | "address";
 
 const LOOK_MS = 100;
 /** How long to wait for a first peer: after an outage of all nodes, one of them must be the first. */
 const ALONE_MS = 10_000;
+/** The same for a new, empty member. An invite proves that a cluster exists; an address may be that of a future member. */
+const FIRST_LINK_MS: Readonly<Record<Joining, number>> = { invite: Infinity, address: 2000 };
 /** A few groups that do not arrive keep a node out for so long. */
 const STALLED_MS = 30_000;
 /** A node is far behind when it lacks more than so many groups, and more than this part of what it has. */
@@ -17,6 +21,7 @@ const FAR_PART = 0.1;
 export class CatchUpWatch {
   readonly #node: NodeInternals;
   readonly #timer: NodeJS.Timeout;
+  readonly #aloneMs: number;
   #waitsForAll: boolean;
   #reason: string | undefined;
   #isDone = false;
@@ -24,9 +29,13 @@ export class CatchUpWatch {
   /** The smallest backlog so far, and when it was reached. */
   #least = { groups: Number.POSITIVE_INFINITY, atMs: 0 };
 
-  constructor(node: NodeInternals, when: ReadyWhen, expectsPeers: boolean) {
+  /** @param joining how a daemon was told of its cluster */
+  constructor(node: NodeInternals, when: ReadyWhen, expectsPeers: boolean, joining?: Joining) {
     this.#node = node;
-    this.#waitsForAll = when === "caught-up";
+    const isEmpty = node.firstCopy?.isNewMember === true && node.groupCount === 0;
+    const firstLinkMs = isEmpty && joining !== undefined ? FIRST_LINK_MS[joining] : 0;
+    this.#waitsForAll = when === "caught-up" || firstLinkMs > 0;
+    this.#aloneMs = when === "serving" && firstLinkMs > 0 ? firstLinkMs : Math.max(ALONE_MS, firstLinkMs);
     if (this.#waitsForAll && expectsPeers) this.#reason = "the node is waiting for a connection to another member";
     this.#timer = setInterval(() => this.look(), LOOK_MS).unref();
   }
@@ -40,6 +49,13 @@ export class CatchUpWatch {
     if (this.#isDone) return undefined;
     const now = performance.now();
     const { peers, isCompared, groups } = this.#node.backlog();
+    this.#node.completeComparisons();
+    const lacking = this.#node.firstCopy?.look();
+    if (lacking !== undefined) {
+      // The first copy alone decides when this wait ends.
+      this.#reason = undefined;
+      return describeFirstCopy(lacking, peers);
+    }
     if (peers > 0 && isCompared && groups === 0) {
       this.#isDone = true;
       this.close();
@@ -47,9 +63,8 @@ export class CatchUpWatch {
     }
     if (peers > 0) {
       this.#linkedAtMs = now;
-      this.#node.completeComparisons();
       this.#reason = this.#reasonFor(groups, now);
-    } else if (now - this.#linkedAtMs > ALONE_MS) this.#reason = undefined;
+    } else if (now - this.#linkedAtMs > this.#aloneMs) this.#reason = undefined;
     // A node that serves alone is not taken out by its first peer.
     if (this.#reason === undefined) this.#waitsForAll = false;
     return this.#reason;
@@ -66,4 +81,9 @@ export class CatchUpWatch {
       ? "the node is comparing its groups with its peers"
       : `the node is catching up; groups to go: ${groups}`;
   }
+}
+
+function describeFirstCopy(lacking: number, peers: number): string {
+  if (peers === 0) return "the node's first copy is incomplete; start the other members, or remove those that are lost";
+  return `the node is catching up for the first time${lacking > 0 ? `; groups to go: ${lacking}` : ""}`;
 }

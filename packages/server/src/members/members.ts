@@ -10,6 +10,7 @@ import { didYouMean } from "@coppice/storage/basics";
 import { ServerError } from "../error.ts";
 import { readPrivateText } from "../text-file.ts";
 import { VERSION } from "../version.ts";
+import type { Joining } from "./catch-up-watch.ts";
 import { type Member, type MemberState, displayName, isMissing } from "./member.ts";
 import { type MemberRecord, MemberRecords, type Report, parseRecords } from "./member-records.ts";
 import { MissedWrites } from "./missed-writes.ts";
@@ -90,6 +91,12 @@ export class Members implements AsyncDisposable {
   /** Whether the node knows of anybody else. */
   get expectsPeers(): boolean {
     return this.#states.size > 1 || this.#options.configured.length > 0;
+  }
+
+  /** How the node was told of other members, if it was. */
+  get joining(): Joining | undefined {
+    if (this.#options.admission.joined().length > 0) return "invite";
+    return this.expectsPeers ? "address" : undefined;
   }
 
   /** This node first, then by name. What missing members lack is as of the last {@link countMissed}. */

@@ -35,6 +35,7 @@ export const SECRETS: readonly string[] = [
   "former-states",
   "identity",
   "known-members",
+  "first-copy",
   "levels",
   "lineage",
   "outbox",

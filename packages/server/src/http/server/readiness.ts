@@ -1,7 +1,7 @@
 import { type Node, ReplicationError } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
 import { ServerError } from "../../error.ts";
-import { CatchUpWatch, type ReadyWhen } from "../../members/catch-up-watch.ts";
+import { CatchUpWatch, type Joining, type ReadyWhen } from "../../members/catch-up-watch.ts";
 
 /** For how long an answer serves those who send no token: anybody may ask them, and each look writes. */
 const KEPT_MS = 1000;
@@ -18,9 +18,9 @@ export class Readiness {
   /** Set while a stop is near: whoever asks is to send nobody any more. */
   isDraining = false;
 
-  constructor(node: Node, when: ReadyWhen, expectsPeers: boolean) {
+  constructor(node: Node, when: ReadyWhen, expectsPeers: boolean, joining?: Joining) {
     this.#internals = new NodeInternals(node);
-    this.catchUp = new CatchUpWatch(this.#internals, when, expectsPeers);
+    this.catchUp = new CatchUpWatch(this.#internals, when, expectsPeers, joining);
   }
 
   /** Whether load balancers ask, and so must be told before the server goes. */
