@@ -152,6 +152,9 @@ export class Client {
   /** Work that may take minutes: the time limit is for the node to begin it. */
   async work<Body>(path: string, body: unknown, tell: (done: number, total: number) => void): Promise<Body> {
     const response = await this.#head("POST", path, body, "text/event-stream");
+    // An earlier version may have the route without its events.
+    if (response.headers.get("content-type")?.includes("json") === true)
+      return parseObject(await this.#read(response)) as Body;
     const { body: events } = response;
     if (events === null) throw new CliError(EXIT.unreachable, "UNREACHABLE", "the node's response has no body");
     for await (const { event, data } of readEvents(unlessLost(events))) {

@@ -27,8 +27,10 @@ export interface StatusBody {
 
 /** `POST /v1/drain` */
 export interface DrainedBody {
-  /** How many peers have everything that the node has. */
+  /** How many peers have confirmed everything that the node held of their domains. */
   readonly peers: number;
+  /** The domains that have groups on the node, and that no peer replicates. */
+  readonly unreplicated?: readonly string[];
 }
 
 /** A group without its value. */
@@ -219,6 +221,8 @@ export interface VerificationBody {
   readonly different: readonly VerifiedGroupBody[];
   /** Members that were not compared with, by name or peer id. */
   readonly unlinked?: readonly string[];
+  /** How many groups the node had yet to fetch when it began, if any. */
+  readonly unfetched?: number;
 }
 
 /** `GET /v1/groups/:id/presence` */

@@ -211,8 +211,8 @@ function drainCommand(program: Command, { streams }: CliContext): void {
     .command("drain")
     .summary("prepare a node for a graceful stop")
     .description(
-      "Makes /v1/ready return 503, and waits until writes have stopped and every connected peer has them. The " +
-        "node keeps serving until you stop it, or run drain --undo.",
+      "Makes /v1/ready return 503, and waits until every connected peer has confirmed all that the node holds. " +
+        "Without --timeout, it waits for as long as they make progress. The node keeps serving until you stop it, or run drain --undo.",
     )
     .option("--undo", "become ready again")
     .addHelpText("after", "\nExample:\n  $ coppice drain --data ./a");
@@ -222,9 +222,15 @@ function drainCommand(program: Command, { streams }: CliContext): void {
       await client.request("DELETE", "/v1/drain");
       return;
     }
-    const body = { timeoutMs: Math.ceil(options.timeout * 0.8) };
-    const drained = await client.request<DrainedBody>("POST", "/v1/drain", body);
+    const isLimited = command.getOptionValueSource("timeout") !== "default";
+    const body = isLimited ? { timeoutMs: Math.ceil(options.timeout * 0.8) } : {};
+    const drained = await withProgress(streams, options, ["draining", "groups"], ({ tell }) =>
+      client.work<DrainedBody>("/v1/drain", body, tell),
+    );
     streams.out(options.json === true ? jsonLine(drained) : `drained: ${counted(drained.peers, "peer")} up to date\n`);
+    if (options.json === true || drained.unreplicated === undefined) return;
+    const what = drained.peers === 0 ? "its groups" : printable(`the domains ${JSON.stringify(drained.unreplicated)}`);
+    streams.err(`warning: only this node has ${what}; keep its data\n`);
   });
 }
 
@@ -314,7 +320,8 @@ function collectCommand(program: Command, { streams }: CliContext): void {
   });
 }
 
-function describeVerification({ groups, peers, equal, different, divergent, unlinked = [] }: VerificationBody): string {
+function describeVerification(report: VerificationBody): string {
+  const { groups, peers, equal, different, divergent, unlinked = [], unfetched = 0 } = report;
   const left = unlinked.length === 0 ? "" : `not compared, as there is no link: ${printable(unlinked.join(", "))}\n`;
   if (peers === 0) return `${counted(groups, "group")}, and no peers to compare with\n${left}`;
   const lines = [
@@ -326,6 +333,7 @@ function describeVerification({ groups, peers, equal, different, divergent, unli
       if (verdict !== "equal") lines.push(`${printable(id)}: ${verdict} at ${peer}`);
     }
   }
+  if (unfetched > 0) lines.push(`this node had yet to fetch ${counted(unfetched, "group")}`);
   return `${lines.join("\n")}\n${left}`;
 }
 

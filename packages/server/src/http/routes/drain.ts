@@ -1,57 +1,62 @@
-import { formatGroupId } from "@coppice/storage";
-import { type Node, ReplicationError } from "@coppice/replication";
+import type { ServerResponse } from "node:http";
+import { ReplicationError } from "@coppice/replication";
+import { NodeInternals } from "@coppice/replication/internal";
+import { abortable, onAbort } from "@coppice/storage/basics";
 import type { FastifyInstance } from "fastify";
+import { displayName, isMissing } from "../../members/member.ts";
 import type { DrainedBody } from "../api.ts";
-import { type RouteContext, withDeadline } from "../groups/context.ts";
+import type { RouteContext } from "../groups/context.ts";
+import { type Work, answerWork } from "../server/progress-stream.ts";
 import type { Readiness } from "../server/readiness.ts";
 import { exactObject, partialObject } from "../server/schemas.ts";
 
-const WAIT_MS_DEFAULT = 30_000;
-const LOOK_AGAIN_MS = 50;
+/** Without a timeout, a drain goes on until it has made no progress for so long. */
+const STALLED_MS = 30_000;
+const TIMER_MS_MAX = 2 ** 31 - 1;
 
 interface DrainRequest {
   readonly timeoutMs?: number;
 }
 
 const requestSchema = partialObject({
-  timeoutMs: { type: "integer", minimum: 1, description: `Longest wait, by default ${WAIT_MS_DEFAULT}` },
+  timeoutMs: {
+    type: "integer",
+    minimum: 1,
+    description: `Longest wait; by default, until there was no progress for ${STALLED_MS} ms`,
+  },
 });
 
-const drainedSchema = exactObject({
-  peers: { type: "integer", description: "How many peers have everything that this node has" },
-});
+const drainedSchema = {
+  ...exactObject({
+    peers: { type: "integer", description: "How many peers have confirmed everything of their domains" },
+    unreplicated: {
+      type: "array",
+      items: { type: "string" },
+      description: "The domains that no peer replicates, if any",
+    },
+  }),
+  required: ["peers"],
+};
 
 /** What goes before a stop that nobody is to notice. */
 export function drainRoutes(app: FastifyInstance, context: RouteContext, readiness: Readiness): void {
-  const { node } = context;
-  const writes = countWrites(app);
+  const writes = trackWrites(app);
   app.post<{ Body: DrainRequest }>(
     "/v1/drain",
     {
       config: { needs: { scope: "admin", over: "node" } },
       schema: {
-        summary: "Makes the node unready, and waits until writes have stopped and peers have them; it keeps serving",
+        summary:
+          "Makes the node unready, and waits until peers have confirmed all that it holds; as events, with progress",
         tags: ["node"],
         body: requestSchema,
         response: { 200: drainedSchema },
+        produces: ["application/json", "text/event-stream"],
       },
     },
-    async ({ body }): Promise<DrainedBody> => {
+    async (request, reply) => {
       readiness.isDraining = true;
-      let left = "";
-      const isDrained = (): boolean => {
-        // This request is one, too.
-        left = writes() > 1 ? `${writes() - 1} writes are in progress` : missingAtPeers(node);
-        return left === "";
-      };
-      await withDeadline(context, body.timeoutMs ?? WAIT_MS_DEFAULT, async (signal) => {
-        while (!isDrained()) {
-          if (signal.aborted) throw new ReplicationError("TIMEOUT", `not everything has left this node: ${left}`);
-          await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));
-        }
-        await node.sync({ signal });
-      });
-      return { peers: node.peers().length };
+      return await answerWork(request, reply, context.closed, draining(context, writes, request.body));
     },
   );
   app.delete(
@@ -67,25 +72,74 @@ export function drainRoutes(app: FastifyInstance, context: RouteContext, readine
   );
 }
 
-/** How many requests that may change something are under way. */
-function countWrites(app: FastifyInstance): () => number {
-  let count = 0;
-  app.addHook("onRequest", ({ method }, reply, done) => {
-    if (method !== "GET" && method !== "HEAD") {
-      count++;
-      reply.raw.once("close", () => count--);
+/** The responses to the requests under way that may change something. */
+function trackWrites(app: FastifyInstance): ReadonlySet<ServerResponse> {
+  const writes = new Set<ServerResponse>();
+  app.addHook("onRequest", (request, { raw }, done) => {
+    if (request.method !== "GET" && request.method !== "HEAD" && request.routeOptions.url !== "/v1/drain") {
+      writes.add(raw);
+      raw.once("close", () => writes.delete(raw));
     }
     done();
   });
-  return () => count;
+  return writes;
 }
 
-/** What some linked peer has not got yet; the empty text for nothing. */
-function missingAtPeers(node: Node): string {
-  const queued = node.peers().find(({ queueBytes }) => queueBytes > 0);
-  if (queued !== undefined) return `${queued.queueBytes} bytes wait to be sent to ${queued.id}`;
-  const lag = node.lags().find(({ missingThere }) => missingThere > 0);
-  return lag === undefined
-    ? ""
-    : `${lag.peer} lacks ${lag.missingThere} events of the group ${formatGroupId(lag.group)}`;
+function draining(
+  context: RouteContext,
+  writes: ReadonlySet<ServerResponse>,
+  { timeoutMs }: DrainRequest,
+): Work<DrainedBody> {
+  return async (tell, ended) => {
+    const internals = new NodeInternals(context.node);
+    const controller = new AbortController();
+    const { signal } = controller;
+    let obstacle: string | undefined;
+    let confirmed = 0;
+    const timer = setTimeout(
+      () => controller.abort(notDrained(obstacle)),
+      Math.min(timeoutMs ?? STALLED_MS, TIMER_MS_MAX),
+    );
+    const stopListening = onAbort(ended, () => controller.abort(ended.reason));
+    const writesEnded = async (): Promise<void> => {
+      obstacle = `${writes.size} writes are in progress`;
+      const closing = Array.from(writes, (raw) => new Promise((resolve) => raw.once("close", resolve)));
+      await abortable(Promise.all(closing), signal);
+      obstacle = undefined;
+      await context.node.sync({ signal });
+    };
+    try {
+      // The database of a fleet takes the place of peers.
+      if (context.fleet !== undefined) return await writesEnded().then(() => ({ peers: 0 }));
+      const { peers, unreplicated } = await internals.drain({
+        signal,
+        writesEnded,
+        missing: () => missingMembers(context, internals),
+        onProgress(progress) {
+          if (timeoutMs === undefined && progress.done > confirmed) timer.refresh();
+          confirmed = Math.max(confirmed, progress.done);
+          obstacle = progress.obstacle;
+          tell(progress);
+        },
+      });
+      return { peers, ...(unreplicated.length > 0 && { unreplicated }) };
+    } finally {
+      clearTimeout(timer);
+      stopListening();
+    }
+  };
+}
+
+function missingMembers({ members, node }: RouteContext, internals: NodeInternals): readonly string[] {
+  const linked = new Set(internals.links().map(({ id }) => id));
+  // The list may not have noticed yet that the last link has ended.
+  const listed = members?.list().filter((member) => (linked.size === 0 ? member.state !== "self" : isMissing(member)));
+  if (listed !== undefined) return listed.map(displayName);
+  const known = [internals.knownMembers(), ...internals.rosters.values()].flat();
+  return known.filter((id) => id !== node.id && !linked.has(id));
+}
+
+function notDrained(obstacle: string = "the storage has not synced"): ReplicationError {
+  const remedy = 'keep this node\'s data, run "coppice doctor" on the members, and drain again';
+  return new ReplicationError("TIMEOUT", `not everything has left this node: ${obstacle}; ${remedy}`);
 }

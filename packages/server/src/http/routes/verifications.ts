@@ -45,6 +45,7 @@ const responseSchema = {
     groups: { type: "integer" },
     peers: { type: "integer", description: "Linked peers" },
     unlinked: { type: "array", items: { type: "string" }, description: "Members that were not compared with, if any" },
+    unfetched: { type: "integer", description: "Groups that this node had yet to fetch when it began, if any" },
     equal: { type: "integer", description: "Groups for which every linked peer has the same content" },
     divergent: {
       type: "array",
@@ -97,10 +98,12 @@ async function verifyAll(
   const divergent: VerifiedGroupBody[] = [];
   const different: VerifiedGroupBody[] = [];
   const linked = new Set(node.peers().map(({ id }) => id));
+  const internals = new NodeInternals(node);
+  const unfetched = only === undefined ? internals.backlog().groups : 0;
   const known = [...node.countGroups().values()].reduce((sum, count) => sum + count, 0);
   const { equal, undecided } =
     only === undefined && known >= CHECKSUMS_FROM
-      ? await new NodeInternals(node).compareContents({
+      ? await internals.compareContents({
           timeoutMs,
           signal,
           onProgress: (done) => tell({ done, total: known }),
@@ -129,6 +132,7 @@ async function verifyAll(
     equal: total - divergent.length - different.length,
     divergent,
     different: different.slice(0, LISTED_MAX),
+    ...(unfetched > 0 && { unfetched }),
     ...(unlinked.length > 0 && { unlinked: unlinked.map(displayName) }),
   };
 }
