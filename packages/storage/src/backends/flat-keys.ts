@@ -10,7 +10,7 @@
  * | ` x` + name                  | a secret, where there are no files     |
  * | key                          | a value                                |
  */
-import type { LogEntry, LogRange } from "../backend.ts";
+import { type LogEntry, type LogRange, PAGE_ENTRIES_MAX } from "../backend.ts";
 import { decodeUint, encodeUint } from "../group-id.ts";
 
 export const LOG_SPACE = " l";
@@ -84,4 +84,28 @@ export async function* groupLogKeys(pages: AsyncIterable<readonly string[]>): As
     yield ranges;
   }
   if (current !== undefined) yield [current];
+}
+
+/** Whether a range is too long for {@link readLogsByKey}, which asks for every number in it. */
+export function isLongRange({ first, last }: LogRange): boolean {
+  return last - first >= PAGE_ENTRIES_MAX;
+}
+
+/** Reads many short logs with one lookup. */
+export async function readLogsByKey(
+  ranges: readonly LogRange[],
+  getMany: (keys: readonly string[]) => Promise<(Uint8Array | undefined)[]>,
+): Promise<LogEntry[][]> {
+  const keys: string[] = [];
+  for (const { log, first, last } of ranges) for (let seq = first; seq <= last; seq++) keys.push(logKey(log, seq));
+  const values = await getMany(keys);
+  let at = 0;
+  return ranges.map(({ first, last }) => {
+    const entries: LogEntry[] = [];
+    for (let seq = first; seq <= last; seq++) {
+      const value = values[at++];
+      if (value !== undefined) entries.push({ seq, value });
+    }
+    return entries;
+  });
 }

@@ -18,6 +18,12 @@ export abstract class MemoryReads extends StorageBackend {
     return inTurns(this.contents.readLog(log, from));
   }
 
+  protected override async doReadLogs(ranges: readonly LogRange[]): Promise<LogEntry[][]> {
+    return ranges.map(({ log, first, last }) =>
+      [...this.contents.readLog(log, first)].flat().filter(({ seq }) => seq <= last),
+    );
+  }
+
   protected override doListLogs(prefix: string): AsyncGenerator<readonly LogRange[]> {
     return inTurns(this.contents.listLogs(prefix));
   }

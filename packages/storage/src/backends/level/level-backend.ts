@@ -42,6 +42,8 @@ import {
   MARKER_KEY,
   MARKER_VALUE,
   valueRange,
+  isLongRange,
+  readLogsByKey,
 } from "../flat-keys.ts";
 import type { Erasable } from "../../erasable.ts";
 import { eraseDirectory } from "./erase-directory.ts";
@@ -243,19 +245,8 @@ class LevelBackend extends StorageBackend implements Erasable {
 
   /** By their keys: an iterator for each log takes three trips to the engine's thread. */
   protected override async doReadLogs(ranges: readonly LogRange[]): Promise<LogEntry[][]> {
-    if (ranges.some(({ first, last }) => last - first >= PAGE_ENTRIES_MAX)) return await super.doReadLogs(ranges);
-    const keys: string[] = [];
-    for (const { log, first, last } of ranges) for (let seq = first; seq <= last; seq++) keys.push(logKey(log, seq));
-    const values = await this.doGetMany(keys);
-    let at = 0;
-    return ranges.map(({ first, last }) => {
-      const entries: LogEntry[] = [];
-      for (let seq = first; seq <= last; seq++) {
-        const value = values[at++];
-        if (value !== undefined) entries.push({ seq, value });
-      }
-      return entries;
-    });
+    if (ranges.some(isLongRange)) return await super.doReadLogs(ranges);
+    return await readLogsByKey(ranges, (keys) => this.doGetMany(keys));
   }
 
   protected override doListLogs(prefix: string): AsyncIterable<readonly LogRange[]> {

@@ -19,7 +19,17 @@ import { CommitQueue } from "../commit-queue.ts";
 import { DirectoryLock } from "../directory-lock.ts";
 import { explainDiskError } from "../disk-error.ts";
 import { StorageError } from "../../error.ts";
-import { groupLogKeys, type KeyRange, logEntry, logKey, logRange, logsRange, valueRange } from "../flat-keys.ts";
+import {
+  groupLogKeys,
+  type KeyRange,
+  logEntry,
+  logKey,
+  logRange,
+  logsRange,
+  valueRange,
+  isLongRange,
+  readLogsByKey,
+} from "../flat-keys.ts";
 import { inTurns } from "../../in-turns.ts";
 import { makePrivateDirectory } from "../../platform/private-file.ts";
 import { loadLmdb } from "../../platform/load-engine.ts";
@@ -180,6 +190,11 @@ class LmdbBackend extends StorageBackend {
     for await (const page of inTurns(this.#pages(logRange(log, from), true, Number.MAX_SAFE_INTEGER))) {
       yield page.flatMap(({ key, value }) => logEntry(log, key, value));
     }
+  }
+
+  protected override async doReadLogs(ranges: readonly LogRange[]): Promise<LogEntry[][]> {
+    if (ranges.some(isLongRange)) return await super.doReadLogs(ranges);
+    return await readLogsByKey(ranges, (keys) => this.doGetMany(keys));
   }
 
   protected override doListLogs(prefix: string): AsyncIterable<readonly LogRange[]> {

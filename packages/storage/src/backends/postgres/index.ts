@@ -18,7 +18,7 @@ import { Connector, sharedSessions } from "./connector.ts";
 import { explainError } from "./errors.ts";
 import { type PostgresOptions, type PostgresPlace, postgresPlace } from "./options.ts";
 import { Owner } from "./owner.ts";
-import { getMany, listLogs, type Read, readLog, scan } from "./reads.ts";
+import { getMany, listLogs, type Read, readLog, readLogs, scan } from "./reads.ts";
 
 export type { PostgresOptions };
 
@@ -150,6 +150,10 @@ class PostgresBackend extends StorageBackend {
 
   protected override doReadLog(log: string, from: number): AsyncIterable<readonly LogEntry[]> {
     return readLog(this.#read, this.#place.schema, log, from);
+  }
+
+  protected override async doReadLogs(ranges: readonly LogRange[]): Promise<LogEntry[][]> {
+    return await readLogs(this.#read, this.#place.schema, ranges);
   }
 
   protected override doListLogs(prefix: string): AsyncIterable<readonly LogRange[]> {

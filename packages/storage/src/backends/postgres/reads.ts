@@ -79,6 +79,23 @@ export async function* readLog(
   }
 }
 
+export async function readLogs(read: Read, schema: string, ranges: readonly LogRange[]): Promise<LogEntry[][]> {
+  const rows = await read({
+    name: "coppice log ranges",
+    // The inner order keeps the planner from joining with a scan of the whole table.
+    text: `SELECT place::int, seq::float8, value
+             FROM unnest(string_to_array($1, ' '), string_to_array($2, ' ')::bigint[], string_to_array($3, ' ')::bigint[])
+               WITH ORDINALITY AS wanted (name, low, high, place),
+             LATERAL (SELECT seq, value FROM ${schema}.logs WHERE log = name AND seq BETWEEN low AND high ORDER BY seq) AS entries
+             ORDER BY 1, 2`,
+    values: (["log", "first", "last"] as const).map((field) => ranges.map((range) => range[field]).join(" ")),
+  });
+  const logs = ranges.map((): LogEntry[] => []);
+  for (const [place, seq, value] of rows)
+    logs[(place as number) - 1]?.push({ seq: seq as number, value: bytes(value) });
+  return logs;
+}
+
 export async function* listLogs(read: Read, schema: string, prefix: string): AsyncGenerator<readonly LogRange[]> {
   for (let after = prefix, isFirst = true; ; isFirst = false) {
     const page = await read({

@@ -274,10 +274,14 @@ export class S3Backend extends StorageBackend {
     try {
       yield* pages;
     } catch (cause) {
-      if (!isDamage(cause)) throw cause;
-      this.#isCopyDamaged = true;
-      throw new StorageError("IO", `${this.name}: its cache cannot be read and is being rebuilt: try again`, { cause });
+      this.#readFailed(cause);
     }
+  }
+
+  #readFailed(cause: unknown): never {
+    if (!isDamage(cause)) throw cause;
+    this.#isCopyDamaged = true;
+    throw new StorageError("IO", `${this.name}: its cache cannot be read and is being rebuilt: try again`, { cause });
   }
 
   protected override async doGetMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
@@ -298,6 +302,11 @@ export class S3Backend extends StorageBackend {
 
   protected override async *doReadLog(log: string, from: number): AsyncGenerator<readonly LogEntry[]> {
     yield* this.#noteDamage((await this.#current([logMark(log)])).backend.readLog(log, from));
+  }
+
+  protected override async doReadLogs(ranges: readonly LogRange[]): Promise<LogEntry[][]> {
+    const { backend } = await this.#current(ranges.map(({ log }) => logMark(log)));
+    return await backend.readLogs(ranges).catch((cause: unknown) => this.#readFailed(cause));
   }
 
   protected override async *doListLogs(prefix: string): AsyncGenerator<readonly LogRange[]> {

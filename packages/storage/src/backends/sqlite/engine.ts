@@ -137,6 +137,13 @@ export class SqliteEngine {
     return page(rows, (row) => ({ seq: row["seq"] as number, value: row["value"] as Uint8Array }));
   }
 
+  logRanges(ranges: readonly LogRange[]): LogEntry[][] {
+    const statement = this.#statement("SELECT seq, value FROM logs WHERE log = ? AND seq BETWEEN ? AND ? ORDER BY seq");
+    return ranges.map(({ log, first, last }) =>
+      statement.all(log, first, last).map((row) => ({ seq: row["seq"] as number, value: row["value"] as Uint8Array })),
+    );
+  }
+
   /** The first logs behind `after`. */
   logsPage(prefix: string, after: string): LogRange[] {
     const sql =

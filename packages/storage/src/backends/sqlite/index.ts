@@ -155,6 +155,10 @@ class SqliteBackend extends StorageBackend {
     }
   }
 
+  protected override async doReadLogs(ranges: readonly LogRange[]): Promise<LogEntry[][]> {
+    return await (await this.#live()).call("logRanges", ranges);
+  }
+
   protected override async *doListLogs(prefix: string): AsyncGenerator<readonly LogRange[]> {
     for (let after = ""; ;) {
       const page = await (await this.#live()).call("logsPage", prefix, after);
