@@ -27,11 +27,12 @@ export { StorageError, type StorageErrorCode } from "./error.ts";
 export {
   type ExportOptions,
   type ExportResume,
-  type ExportSource,
   exportGroups,
+  exportWithUnstored,
   resumeExport,
   type TransferProgress,
 } from "./transfer/export.ts";
+export type { ExportSource, UnstoredGroup } from "./transfer/export-contents.ts";
 export { storageOf } from "./storage-text.ts";
 export {
   checkGroupId,

@@ -6,7 +6,7 @@ import { StorageError, orDamaged } from "../error.ts";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "../group-id.ts";
 import { corruption } from "../store/group-reader.ts";
 import type { Digest, GroupCommit, GroupMeta, GroupSnapshot, StoredGroup } from "../store/storage-types.ts";
-import type { ExportSource } from "../transfer/export.ts";
+import type { ExportSource } from "../transfer/export-contents.ts";
 import type { ImportTarget } from "../transfer/import.ts";
 import { rowPages } from "./pages.ts";
 import type { SharedGroup, SharedJournal, SharedPart } from "./shared-journal.ts";

@@ -211,6 +211,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   /** All groups were listed while nothing was written. */
   protected listed?(groups: number, epochSum: number): void;
 
+  /** Commits are about to be planned. The states of their groups still say what is stored. */
+  protected writing?(commits: readonly PackedCommit[]): Promise<void> | undefined;
+
   /** Ends what runs in the background. */
   protected closing?(): Promise<void>;
 
@@ -313,6 +316,8 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     const groups = groupsOf(commits);
     for (const list of groups) for (const { key } of list) this.reads.writes(key);
     await this.states.assign(groups);
+    const writing = this.writing?.(commits);
+    if (writing !== undefined) await writing;
     const planner = new CommitPlanner(this.engine, this.now());
     for (const [index, commit] of commits.entries()) {
       try {

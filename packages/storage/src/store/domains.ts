@@ -8,8 +8,10 @@ import { domainOf, encodeGroupId, type GroupId } from "../group-id.ts";
 import type {
   CatalogueRow,
   GroupCommit,
+  GroupContents,
   GroupHistory,
   GroupStorage,
+  MomentOptions,
   NodeRecord,
   ScannedSnapshot,
   StoredGroup,
@@ -252,6 +254,17 @@ export class Domains implements GroupStorage {
       sources.push(this.#own(adapter, store.loadGroups(options), ({ row }) => row.id));
     }
     yield* mergePages(sources, ({ row }) => row.key);
+  }
+
+  /** @internal For the other packages of this project. */
+  async *scanMoment(options: MomentOptions): AsyncGenerator<readonly GroupContents[]> {
+    this.#checkOpen();
+    const sources = [];
+    for (const { adapter } of this.#configsOf(options.prefix)) {
+      const pages = (await this.#route(this.#configOf(adapter))).scanMoment?.(options);
+      if (pages !== undefined) sources.push(this.#own(adapter, pages, ({ group }) => group.meta.id));
+    }
+    yield* mergePages(sources, ({ key }) => key);
   }
 
   async *scanSnapshots(): AsyncGenerator<readonly ScannedSnapshot[]> {

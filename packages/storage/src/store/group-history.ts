@@ -1,27 +1,33 @@
 import { corruption } from "./group-reader.ts";
 import { decodeRecord, type GroupRecord, markOf } from "./formats/group-record.ts";
-import { readSlots } from "./record-slots.ts";
+import type { SlotValues } from "./record-slots.ts";
 import type { GroupHistory, GroupSnapshot, JournalRecord, StoredGroup } from "./storage-types.ts";
 import { decodeEntry, withArrival } from "./formats/journal-entry.ts";
 import { unpackBody } from "./formats/packed-body.ts";
-import type { StoreEngine } from "./store-engine.ts";
+import { SHORT_LOG_MAX, type StoreEngine } from "./store-engine.ts";
 import { readApart } from "./load-group.ts";
 import { journalLog, SLOTS } from "./formats/store-keys.ts";
 
+/** A group from its newest snapshot on. */
+export function presentOf({ row, snapshot, records }: StoredGroup): GroupHistory {
+  return { meta: snapshot ?? row, degraded: row.degraded, older: undefined, newest: snapshot, records };
+}
+
 /**
  * The history of a group, as far as it is whole: beside what `load` gives the older snapshot and the journal behind it.
- * Where one of them is damaged, the history begins with the newest snapshot. To be read while nothing is written.
+ * Where one of them is damaged, the history begins with the newest snapshot. No snapshot may be written meanwhile.
  */
 export async function readHistory(
   engine: StoreEngine,
   newest: GroupRecord,
   stored: StoredGroup,
+  slots: SlotValues | undefined,
 ): Promise<GroupHistory> {
-  const about = { meta: stored.snapshot ?? newest, degraded: newest.degraded, newest: stored.snapshot };
-  const older = await readOlder(engine, newest);
+  const present = presentOf(stored);
+  const older = await readOlder(engine, newest, slots);
   const earlier = older && (await readEarlier(engine, newest, older.seq));
-  if (older === undefined || earlier === undefined) return { ...about, older: undefined, records: stored.records };
-  return { ...about, older: older.snapshot, records: [...earlier, ...stored.records] };
+  if (older === undefined || earlier === undefined) return present;
+  return { ...present, older: older.snapshot, records: earlier.concat(stored.records) };
 }
 
 interface Older {
@@ -31,13 +37,17 @@ interface Older {
   readonly snapshot: GroupSnapshot | undefined;
 }
 
-async function readOlder(engine: StoreEngine, newest: GroupRecord): Promise<Older | undefined> {
+async function readOlder(
+  engine: StoreEngine,
+  newest: GroupRecord,
+  slots: SlotValues | undefined,
+): Promise<Older | undefined> {
   const { key, epoch, generation } = newest;
   if (generation === 0) return undefined;
-  const [slots] = await readSlots(engine, [key]);
   try {
     for (const slot of SLOTS) {
       const bytes = slots?.values[slot];
+      if (bytes === newest.bytes) continue;
       const record = bytes && decodeRecord(bytes, key, slot);
       if (record === undefined || record.epoch !== epoch || record.generation >= generation) continue;
       const { seq } = markOf(record.bytes);
@@ -61,7 +71,11 @@ async function readEarlier(
   if (from >= end) return records;
   const log = journalLog(key, epoch);
   try {
-    for await (const page of engine.backend.readLog(log, from)) {
+    const isShort = end - from <= SHORT_LOG_MAX;
+    const pages = isShort
+      ? await engine.logs.getMany([{ log, first: from, last: end - 1 }])
+      : engine.backend.readLog(log, from);
+    for await (const page of pages) {
       for (const { seq, value } of page) {
         if (seq >= end) return records;
         const entry = decodeEntry(value, log, seq);

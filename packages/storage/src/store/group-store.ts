@@ -12,8 +12,10 @@ import { type MaybeLater, packCommit, type PackedCommit } from "./pack-commit.ts
 import type {
   CatalogueRow,
   GroupCommit,
+  GroupContents,
   GroupHistory,
   GroupStorage,
+  MomentOptions,
   NodeRecord,
   ScannedSnapshot,
   StoredGroup,
@@ -45,7 +47,7 @@ export function createGroupStore(backend: StorageBackend, options: GroupStoreOpt
 }
 
 /**
- * The store of `createNode`. Receipts, `history`, `scanSnapshots` and `listJournalled` need {@link withLookups}, so that pages do not load them.
+ * The store of `createNode`. Receipts, `history`, `scanMoment`, `scanSnapshots` and `listJournalled` need {@link withLookups}, so that pages do not load them.
  *
  * @internal For the other packages of this project.
  */
@@ -225,6 +227,16 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
     const loaded = await this.load(id, options.signal === undefined ? {} : { signal: options.signal });
     const row = loaded?.row ?? (await this.row(id));
     return loaded ?? (row && row.epoch % 2 === 0 ? tombstone(row) : undefined);
+  }
+
+  async *scanMoment(options: MomentOptions): AsyncGenerator<readonly GroupContents[]> {
+    this.checkOpen();
+    yield* this.#added.moments.scan(options);
+  }
+
+  protected override writing(commits: readonly PackedCommit[]): Promise<void> | undefined {
+    const moments = this.#lookups?.moments;
+    return moments?.isScanning === true ? moments.keepBefore(commits) : undefined;
   }
 
   scanSnapshots(): AsyncGenerator<readonly ScannedSnapshot[]> {

@@ -190,6 +190,25 @@ export interface GroupHistory {
   readonly records: readonly JournalRecord[];
 }
 
+/**
+ * What an export holds of one group, or of its tombstone.
+ *
+ * @internal For the other packages of this project.
+ */
+export interface GroupContents {
+  readonly key: string;
+  readonly group: GroupHistory;
+  /** Otherwise `group` begins with its newest snapshot. */
+  readonly hasHistory: boolean;
+}
+
+/** @internal For the other packages of this project. */
+export interface MomentOptions {
+  readonly prefix?: GroupId;
+  readonly history?: boolean;
+  readonly signal?: AbortSignal;
+}
+
 /** What a node keeps about itself. */
 export interface NodeRecord {
   readonly nodeId: string;
@@ -247,6 +266,8 @@ export interface GroupStorage extends AsyncDisposable {
    * be left out. Without this method, groups are loaded one by one to be verified.
    */
   scanSnapshots?(): AsyncIterable<readonly ScannedSnapshot[]>;
+  /** @internal Pages of groups and tombstones, ordered by key, as they were when the first page was requested. */
+  scanMoment?(options: MomentOptions): AsyncIterable<readonly GroupContents[]>;
   /** Pages of ids of groups that have journal records beyond their newest snapshot. */
   listJournalled(options?: { signal?: AbortSignal }): AsyncIterable<readonly GroupId[]>;
   /** Superseded states that were kept, of one group or of all; damaged ones stay where they are, and are left out. */

@@ -1,4 +1,4 @@
-// What only the HTTP server and tools look up in a store: receipts, histories, all snapshots, and the groups that have a journal.
+// What only the HTTP server and tools look up in a store: receipts, histories, exports, all snapshots, and the groups that have a journal.
 import { PAGE_BYTES } from "../backend.ts";
 import { checkOptions } from "../check-options.ts";
 import { orDamaged } from "../error.ts";
@@ -8,6 +8,7 @@ import { parseJournalLog } from "./formats/store-keys.ts";
 import { readHistory } from "./group-history.ts";
 import type { readGroup } from "./group-reader.ts";
 import { storedGroup, unpacked } from "./load-group.ts";
+import { MomentScans } from "./moment/moment-scans.ts";
 import { ReceiptStore } from "./receipt-store.ts";
 import { readSlots, scanSlots, type SlotValues, wholeRecords } from "./record-slots.ts";
 import type { GroupHistory, ScannedSnapshot, StoredGroup } from "./storage-types.ts";
@@ -25,10 +26,12 @@ export interface LookupsEnvironment {
 
 export class StoreLookups {
   readonly receipts: ReceiptStore;
+  readonly moments: MomentScans;
   readonly #store: LookupsEnvironment;
 
   constructor(store: LookupsEnvironment) {
     this.#store = store;
+    this.moments = new MomentScans(store);
     this.receipts = new ReceiptStore(store.engine, async (ops) => {
       store.checkOpen();
       await store.alone(() => store.engine.write(ops));
@@ -43,7 +46,8 @@ export class StoreLookups {
       const reading = await this.#store.readAndRepair(key, id);
       const record = reading?.record;
       if (reading === undefined || record === undefined || record.epoch % 2 === 0) return undefined;
-      return await readHistory(this.#store.engine, record, await storedGroup(record, reading));
+      const [slots] = await readSlots(this.#store.engine, [key]);
+      return await readHistory(this.#store.engine, record, await storedGroup(record, reading), slots);
     });
   }
 

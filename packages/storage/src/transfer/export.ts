@@ -14,13 +14,10 @@ import {
   LENGTH_BYTES,
 } from "./export-format.ts";
 import type { GroupId } from "../group-id.ts";
-import type { GroupStorage, StoredGroup } from "../store/storage-types.ts";
+import type { GroupContents } from "../store/storage-types.ts";
 import { packBody } from "../store/formats/packed-body.ts";
-import { isAlive, tombstone } from "../store/load-group.ts";
+import { type ExportSource, type UnstoredGroup, exportContents } from "./export-contents.ts";
 import { historyBlock } from "./history-block.ts";
-
-/** What an export reads of a storage. */
-export type ExportSource = Pick<GroupStorage, "row" | "load" | "loadGroups" | "history">;
 
 export interface TransferProgress {
   readonly groups: number;
@@ -54,49 +51,54 @@ export interface ExportOptions {
 
 /**
  * Streams the groups of a storage, including tombstones, in a portable format. Each chunk is a complete block. The node
- * record and secrets are omitted. A concurrent write is either completely included or not at all.
+ * record and secrets are omitted. The groups are as they were stored when the first chunk was requested. If concurrent
+ * writes replace more than 128 MiB that is still to be read, the remaining groups are newer.
  */
-export async function* exportGroups(storage: ExportSource, options: ExportOptions = {}): AsyncGenerator<Uint8Array> {
+export function exportGroups(storage: ExportSource, options: ExportOptions = {}): AsyncGenerator<Uint8Array> {
+  return exportWithUnstored(storage, options, []);
+}
+
+/**
+ * As {@link exportGroups}, with what a node has not stored of the selected groups.
+ *
+ * @internal For the other packages of this project.
+ */
+export async function* exportWithUnstored(
+  storage: ExportSource,
+  options: ExportOptions,
+  unstored: readonly UnstoredGroup[],
+): AsyncGenerator<Uint8Array> {
   checkOptions("exportGroups", options, ["prefix", "id", "resume", "history", "onProgress", "signal"]);
   const { resume, onProgress, signal } = options;
   let index = resume?.blocks ?? 0;
   let bytes = resume?.bytes ?? HEADER_BYTES;
-  if (resume === undefined) yield encodeHeader();
-  for await (const page of selected(storage, options)) {
-    for (const group of page) {
-      if (resume?.after !== undefined && group.row.key <= resume.after) continue;
+  // The header waits for the first page, so the moment is fixed, and an unreadable storage fails, before any output.
+  const header = resume === undefined ? [encodeHeader()] : [];
+  for await (const page of exportContents(storage, options, unstored)) {
+    yield* header.splice(0);
+    for (const contents of page) {
+      if (resume?.after !== undefined && contents.key <= resume.after) continue;
       throwIfAborted(signal);
-      const history = options.history === true && isAlive(group) ? await storage.history(group.row.id) : undefined;
-      const chunk = await encodeBlock(await (history === undefined ? blockOf(group) : historyBlock(history)), index++);
+      const chunk = await encodeBlock(await blockOf(contents), index++);
       bytes += chunk.length;
       yield chunk;
       onProgress?.({ groups: index, bytes });
     }
   }
+  yield* header;
   yield await encodeBlock({ kind: "end", blocks: index }, index);
 }
 
-async function* selected(storage: ExportSource, options: ExportOptions): AsyncGenerator<readonly StoredGroup[]> {
-  const { id, prefix, signal } = options;
-  if (id === undefined) {
-    yield* storage.loadGroups({ deleted: true, ...(prefix !== undefined && { prefix }), ...(signal && { signal }) });
-    return;
-  }
-  const group = await storage.load(id, { ...(signal && { signal }) });
-  const row = group?.row ?? (await storage.row(id));
-  if (group !== undefined) yield [group];
-  else if (row !== undefined && row.epoch % 2 === 0) yield [tombstone(row)];
-}
-
-async function blockOf({ row, snapshot, records }: StoredGroup): Promise<Block> {
-  const { key } = row;
-  if (row.epoch % 2 === 0) return { kind: "deleted", key, meta: row };
+async function blockOf({ key, group, hasHistory }: GroupContents): Promise<Block> {
+  const { meta, degraded, newest: snapshot, records } = group;
+  if (meta.epoch % 2 === 0) return { kind: "deleted", key, meta };
+  if (hasHistory) return await historyBlock(key, group);
   const first = records[0];
   return {
     kind: "group",
     key,
-    meta: snapshot ?? row,
-    degraded: row.degraded,
+    meta,
+    degraded,
     // Deflate, because every runtime reads it.
     body: snapshot && (await packBody(snapshot.body, CODEC_DEFLATE)),
     repeated: snapshot && first ? snapshot.journalPosition - first.position : 0,

@@ -2,14 +2,14 @@
 import { CODEC_DEFLATE } from "#platform";
 import { StorageError } from "../error.ts";
 import type { Block, BlockHistory, BlockRecord } from "./export-format.ts";
-import { decodeGroupKey, encodeGroupId } from "../group-id.ts";
+import { decodeGroupKey } from "../group-id.ts";
 import type { GroupHistory, JournalRecord } from "../store/storage-types.ts";
 import { packBody, unpackBody } from "../store/formats/packed-body.ts";
 
 type GroupBlock = Extract<Block, { kind: "group" }>;
 
 /** A group's block with its history. */
-export async function historyBlock(history: GroupHistory): Promise<GroupBlock> {
+export async function historyBlock(key: string, history: GroupHistory): Promise<GroupBlock> {
   const { meta, older, newest, records } = history;
   const position = newest?.journalPosition ?? 0;
   // The first record that the newest snapshot does not hold whole.
@@ -19,7 +19,7 @@ export async function historyBlock(history: GroupHistory): Promise<GroupBlock> {
   const start = (earlier[0] ?? own[0])?.position ?? position;
   return {
     kind: "group",
-    key: encodeGroupId(meta.id),
+    key,
     meta,
     degraded: history.degraded,
     // Deflate, because every runtime reads it.
