@@ -1,12 +1,13 @@
 // What a loaded group holds, and how it is read and encoded. Only `GroupEngine` changes it.
 import type { Actor, AnyCrdtType, HybridTime, Stepwise, VersionVector } from "@coppice/crdt";
-import { HybridClock, rebaserOf, stepwise, Writer } from "@coppice/crdt";
+import { rebaserOf, stepwise, Writer } from "@coppice/crdt";
 import type { Digest, GroupId, GroupMeta, GroupSnapshot } from "@coppice/storage";
 import type { Limits } from "../limits.ts";
 import { type Steps, lengthOf } from "../steps.ts";
 import { CausalPast } from "./causal-past.ts";
 import type { StateTransfer } from "./changes.ts";
 import { groupSeed } from "./digest.ts";
+import { GroupClock } from "./group-clock.ts";
 import type { Issued } from "./incarnation.ts";
 import { unknownType } from "./unknown-type.ts";
 
@@ -28,7 +29,7 @@ export class GroupState {
   /** Events handed to the journal in this epoch. */
   position = 0;
   declare protected readonly past: CausalPast;
-  declare protected readonly clock: HybridClock;
+  declare protected readonly clock: GroupClock;
   protected unknownBase: GroupSnapshot | undefined;
   /** The last view that was asked for, and its type. */
   #view: unknown;
@@ -43,7 +44,7 @@ export class GroupState {
     this.type = type;
     this.state = type.create();
     this.past = new CausalPast(groupSeed(key, meta.type, meta.epoch));
-    this.clock = new HybridClock(now, meta.time);
+    this.clock = new GroupClock(now, meta.time);
     this.#limits = limits;
   }
 
@@ -69,7 +70,7 @@ export class GroupState {
 
   /** The highest timestamp of any event. */
   get time(): HybridTime {
-    return this.clock.last;
+    return this.clock.lastEvent;
   }
 
   /** Whether no event is known. */
@@ -99,7 +100,7 @@ export class GroupState {
       epoch: this.epoch,
       vector: this.past.vector.clone(),
       frontier: this.past.frontier,
-      time: this.clock.last,
+      time: this.time,
       digest: this.digest(),
     };
   }

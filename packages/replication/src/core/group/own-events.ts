@@ -137,6 +137,7 @@ export class OwnEvents {
     const { hasWritten, actor, seq } = transaction;
     transaction.commit();
     if (!hasWritten) return;
+    this.#clock.observe(transaction.time);
     this.#incarnation.issue(seq);
     this.#builder.add(transaction, this.#past.extend(actor, seq));
     if (transaction.note === undefined) return;
