@@ -2,7 +2,6 @@ import { type GroupId, encodeDomainPrefixes, encodeGroupId, encodeGroupPrefix } 
 import type { GroupView } from "../core/directory/group.ts";
 import type { Groups } from "../core/directory/group-directory.ts";
 import { selectionOf } from "../core/directory/selections.ts";
-import { lowerBound } from "../lower-bound.ts";
 import { checkNames } from "../option-checks.ts";
 
 /** Selects and orders groups. */
@@ -37,8 +36,7 @@ export function* listGroups(groups: Groups, options: GroupListOptions): Generato
   const prefix = options.prefix === undefined ? "" : encodeGroupPrefix(options.prefix);
   const after = options.after === undefined ? "" : encodeGroupId(options.after);
   const ranges = options.domains === undefined ? [prefix] : rangesOf(options.domains, prefix);
-  const all = (): Iterable<GroupView> =>
-    options.sorted === true ? sorted(groups, prefix, ranges, after) : groups.views();
+  const all = (): Iterable<GroupView> => (options.sorted === true ? sorted(groups, ranges, after) : groups.views());
   for (const group of options.within === undefined ? all() : within(groups, options.within, prefix, after)) {
     const isAskedFor = ranges.some((range) => group.key.startsWith(range));
     if (isAskedFor && (group.phase !== "deleted" || options.deleted === true)) yield group;
@@ -51,12 +49,10 @@ function rangesOf(domains: readonly string[], prefix: string): readonly string[]
   return [...new Set(ranges.filter((range) => range.startsWith(prefix)))];
 }
 
-function* sorted(groups: Groups, prefix: string, ranges: readonly string[], after: string): Generator<GroupView> {
-  const keys = keysInOrder(groups, prefix);
+function* sorted(groups: Groups, ranges: readonly string[], after: string): Generator<GroupView> {
   for (const range of ranges.toSorted()) {
-    const from = after > range ? after : range;
-    for (let at = lowerBound(keys, (key) => key <= from); keys[at]?.startsWith(range) === true; at++) {
-      const group = groups.view(keys[at] as string);
+    for (const key of groups.keysAfter(range, after)) {
+      const group = groups.view(key);
       if (group !== undefined) yield group;
     }
   }
@@ -74,30 +70,4 @@ function* within(groups: Groups, ids: readonly GroupId[], prefix: string, after:
       if (group !== undefined) yield group;
     }
   }
-}
-
-interface KeysInOrder {
-  readonly prefix: string;
-  /** See `Groups.version`: which groups there were. */
-  readonly version: number;
-  readonly keys: readonly string[];
-}
-
-/** The last ordered list, referred to weakly: listing page by page asks for the same one each time. */
-const lastInOrder = new WeakMap<Groups, WeakRef<KeysInOrder>>();
-
-/** Of the groups below the prefix, and maybe of others. */
-function keysInOrder(groups: Groups, prefix: string): readonly string[] {
-  const last = lastInOrder.get(groups)?.deref();
-  if (last !== undefined && prefix.startsWith(last.prefix) && last.version === groups.version) return last.keys;
-  const keys = sortedKeys(groups, prefix);
-  lastInOrder.set(groups, new WeakRef({ prefix, version: groups.version, keys }));
-  return keys;
-}
-
-function sortedKeys(groups: Groups, prefix: string): readonly string[] {
-  const keys: string[] = [];
-  for (const key of groups.keys()) if (key.startsWith(prefix)) keys.push(key);
-  keys.sort();
-  return keys;
 }

@@ -5,7 +5,6 @@ import { DomainIndex } from "./domain-index.ts";
 import type { DomainSums } from "./domain-sums.ts";
 import { Group, type GroupView, emptyMeta } from "./group.ts";
 import { COUNTED, DEGRADED, DELETED, GroupRows, type RowNumber, STORED, JOURNAL_TAIL, VACANT } from "./group-rows.ts";
-import { lowerBound } from "../../lower-bound.ts";
 import { KeyOrder } from "./key-order.ts";
 import type { RestingGroup } from "./resting-group.ts";
 
@@ -36,6 +35,8 @@ export interface Groups {
   keys(): Iterable<string>;
   /** The first key behind `after` that begins with `prefix`. */
   nextKey(prefix: string, after: string): string | undefined;
+  /** All such keys, in order. */
+  keysAfter(prefix: string, after: string): Iterable<string>;
   /** A read-only view of a group, which does not wake a resting one. */
   view(key: string): GroupView | undefined;
   /** Every group; each is woken. */
@@ -70,7 +71,7 @@ export class GroupDirectory implements Groups {
   readonly #domains: KnownDomain[] = [];
   /** That number, by what the keys of the domain begin with. */
   readonly #numbers = new Map<string, number>();
-  /** Made when somebody first selects all below an id. */
+  /** Made when somebody first selects all below an id, or lists in order. */
   #order: KeyOrder | undefined;
   #version = 0;
 
@@ -162,19 +163,21 @@ export class GroupDirectory implements Groups {
       const row = this.#awake.get(key)?.row ?? this.#records.find(key);
       if (row !== undefined) take(row, key);
     }
-    for (const prefix of prefixes) for (const row of this.#below(prefix)) take(row, this.#records.key(row));
+    for (const prefix of prefixes) for (const row of this.#ordered.below(prefix)) take(row, this.#records.key(row));
     return new DomainIndex(name, rows, { all: Uint32Array.from(found), has: (row) => found.has(row) });
   }
 
   nextKey(prefix: string, after: string): string | undefined {
-    const rows = this.#below(prefix);
-    const row = rows[lowerBound(rows, (other) => this.#records.key(other) <= after)];
-    return row === undefined ? undefined : this.#records.key(row);
+    const [key] = this.keysAfter(prefix, after);
+    return key;
   }
 
-  #below(prefix: string): Uint32Array {
-    this.#order ??= new KeyOrder(this.#rows.all(), (row) => this.#records.key(row));
-    return this.#order.below(prefix);
+  keysAfter(prefix: string, after: string): Iterable<string> {
+    return this.#ordered.keysAfter(prefix, after);
+  }
+
+  get #ordered(): KeyOrder {
+    return (this.#order ??= new KeyOrder(this.#rows.all(), (row) => this.#records.key(row)));
   }
 
   /** The one object of a group that rests; to be used by whoever changes a group that may have gone to rest meanwhile. */

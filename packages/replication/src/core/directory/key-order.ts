@@ -7,6 +7,7 @@ export class KeyOrder {
   #rows = new Uint32Array(0);
   /** Rows that are still to be put in their places, all at once. */
   #added: RowNumber[];
+  #removals = 0;
 
   constructor(rows: Iterable<RowNumber>, keyOf: (row: RowNumber) => string) {
     this.#keyOf = keyOf;
@@ -22,6 +23,7 @@ export class KeyOrder {
     const key = this.#keyOf(row);
     this.#settle();
     const at = lowerBound(this.#rows, (other) => this.#keyOf(other) < key);
+    this.#removals++;
     this.#rows.copyWithin(at, at + 1);
     this.#rows = this.#rows.subarray(0, -1);
   }
@@ -32,6 +34,20 @@ export class KeyOrder {
     const from = lowerBound(this.#rows, (row) => this.#keyOf(row) < prefix);
     const length = lowerBound(this.#rows.subarray(from), (row) => this.#keyOf(row).startsWith(prefix));
     return this.#rows.subarray(from, from + length);
+  }
+
+  /** The keys behind `after` that begin with `prefix`. Additions do not prolong it, so a loop that adds rows ends. */
+  *keysAfter(prefix: string, after: string): Generator<string> {
+    let last = after;
+    // A removal shifts the rows and frees a number, so the place is looked up again.
+    for (let removals = -1; removals !== this.#removals;) {
+      removals = this.#removals;
+      const rows = this.below(prefix);
+      for (const row of rows.subarray(lowerBound(rows, (other) => this.#keyOf(other) <= last))) {
+        yield (last = this.#keyOf(row));
+        if (removals !== this.#removals) break;
+      }
+    }
   }
 
   #settle(): void {
