@@ -2,7 +2,6 @@
 import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
 import { isActorOf } from "./core/node-name.ts";
-import { ReplicationError } from "./error.ts";
 import { type ListDemand, knowBelowInTime, listDemand } from "./keys/timed-listing.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
 import type { MutateOptions } from "./replica/write.ts";
@@ -125,10 +124,9 @@ class Internals {
     this.#role.driver.core.pipeline.check();
   }
 
-  /** Throws `RESTORE_PENDING` if a restore may drop the writes to only some of these groups. */
-  checkTogether(keys: readonly string[]): void {
-    if (this.#role.driver.core.role.restores?.splits(keys) === true)
-      throw new ReplicationError("RESTORE_PENDING", "a restore is under way: retry");
+  /** Whether a restore may drop the writes to only some of these groups. */
+  isSplitByRestore(keys: readonly string[]): boolean {
+    return this.#open.driver.core.role.restores?.splits(keys) === true;
   }
 
   /** Calls `fn` when the node closes; returns how to stop. */

@@ -1,5 +1,6 @@
 // Reads the rows of a file into a table.
 import { type StructFields, isEqualValue } from "@coppice/crdt";
+import { encodeGroupId } from "@coppice/storage";
 import { type OptionNames, checkAborted, nextTurn, warnOfNames } from "@coppice/storage/basics";
 import { copyOf } from "../copy-of.ts";
 import type { RowPart } from "../table/checked-row.ts";
@@ -13,6 +14,8 @@ import type { Replacement } from "../table/replacement.ts";
 import type { Table } from "../table/table.ts";
 import type { AnyRow } from "../table/table-index.ts";
 import { transactEach } from "../table/transaction.ts";
+import { type Partition, groupIdOf, partitionOfRow } from "../table/partitions.ts";
+import type { RestoreWait } from "../table/pending-restore.ts";
 import { uniqueRefusals } from "../table/unique-refusals.ts";
 import type { Decimal } from "./cell-number.ts";
 import type { FileStyle } from "./cell-readings.ts";
@@ -167,6 +170,7 @@ interface CheckedLine {
   readonly row: AnyRow;
   /** The text of its key. */
   readonly key: string;
+  readonly partition: Partition | undefined;
   /** Undefined where a line is a whole row. */
   readonly part: RowPart | undefined;
   readonly load: LoadMark | undefined;
@@ -210,7 +214,8 @@ class Import {
   async put(): Promise<void> {
     const put = this.#table.bulkPut(IMPORTING);
     for await (const batch of this.#batches()) {
-      await transactEach(batch, ({ line, row, key, part, load }) => {
+      const groups = this.#groupsOf(batch);
+      const write = ({ line, row, key, part, load }: CheckedLine): unknown => {
         try {
           put(row, part, load);
         } catch (error) {
@@ -220,15 +225,43 @@ class Import {
           return this.#file.load === undefined || this.#options.onBad === undefined ? refuse() : refuse;
         }
         return this.#count(key);
-      });
+      };
+      await transactEach(
+        batch,
+        write,
+        this.#restoreWait(() => groups),
+      );
     }
+  }
+
+  /** The keys of the groups to which lines belong. */
+  #groupsOf(lines: readonly CheckedLine[]): string[] {
+    const partitions = new Set(lines.map(({ partition }) => partition));
+    return [...partitions].flatMap((partition) => {
+      try {
+        return encodeGroupId(groupIdOf(this.#definition, partition));
+      } catch {
+        // The write of that line reports it.
+        return [];
+      }
+    });
+  }
+
+  #restoreWait(groups: () => readonly string[]): RestoreWait {
+    const mark = (): (() => void) => {
+      const counts = [this.#written, this.#bad] as const;
+      return () => void ([this.#written, this.#bad] = counts);
+    };
+    return { ...this.#table.restoreWait(this.#options.signal), groups, mark };
   }
 
   async replace(): Promise<void> {
     const lineOf = new Map<string, number>();
+    const groups = new Set<string>();
     const omitting = new Map<string, CheckedLine>();
     const fill = async (replacement: Replacement): Promise<void> => {
       for await (const batch of this.#batches()) {
+        for (const group of this.#groupsOf(batch)) groups.add(group);
         for (const checked of batch) {
           const { line, row, key, part, load } = checked;
           try {
@@ -248,7 +281,12 @@ class Import {
       // Only now, because `row` may count its calls.
       for (const checked of omitting.values()) this.#removeEmptied(replacement, checked);
     };
-    await this.#table.replaceWith(undefined, fill, {
+    // A replacement also relies on the partitions that the file does not mention.
+    const wait: RestoreWait = this.#restoreWait(() => [
+      ...groups,
+      ...Array.from(wait.store().groups, ({ key }) => key),
+    ]);
+    await this.#table.replaceWith(undefined, wait, fill, {
       // A file that has bad lines only is probably the wrong file.
       isSpared: (row) => (this.#bad > 0 && this.#keys.size === 0) || this.#spared.has(row),
       maySpare: () => this.#bad > 0,
@@ -395,16 +433,25 @@ class Import {
       const read = values.read(found);
       const { given, output } = read;
       const key = rowKeyText(this.#definition, output);
+      const partition = partitionOfRow(this.#definition, key, output);
       this.#checkColumns(found.row, read, isCsv);
       if (found.missing !== undefined) this.#checkShortLine(found.missing, read);
       const isPart = isCsv && this.#options.wholeRows !== true;
       const part = isPart ? { keyed: output, fields: Object.keys(found.row) } : undefined;
       const omitted = part && found.cells?.read.size ? withEmptyCell(found.cells, this.#omitted(part)) : [];
       if (this.#definition.fieldNames.length === 0 || !this.#definition.hasInitialValues)
-        return { line, row: given, key, part, omitted, load: undefined };
+        return { line, row: given, key, partition, part, omitted, load: undefined };
       const onIgnored = (field: string): void => void this.#ignored.add(field);
       const merged = mergedCells(this.#definition, found.row, { style: this.#style, isCsv, onIgnored });
-      return { line, row: { ...given, ...merged }, key, part, omitted, load: this.#file.load?.mark(key, merged) };
+      return {
+        line,
+        row: { ...given, ...merged },
+        key,
+        partition,
+        part,
+        omitted,
+        load: this.#file.load?.mark(key, merged),
+      };
     } catch (error) {
       // Cells are in the wrong columns if one before them is missing.
       const hasKey = error instanceof CellError && !this.#definition.keyFields.includes(error.field ?? "");

@@ -39,6 +39,7 @@ import {
   writeRow,
   writeRows,
 } from "./transaction.ts";
+import { type RestoreWait, afterRestore } from "./pending-restore.ts";
 
 const ROWS_PER_TURN = 1000;
 
@@ -358,13 +359,14 @@ export class OpenTable {
     warnOfNames("putAll", options, ["onProgress", "signal"]);
     const { onProgress, signal } = options;
     const put = this.bulkPut();
+    const wait = this.restoreWait(signal);
     let rows = 0;
     let turn: AnyRow[] = [];
     // Each turn makes an event in every partition: with few rows in each, the events cost more than the rows.
     const turnRows = (this.definition.partitions ?? 1) > 64 ? 4 * ROWS_PER_TURN : ROWS_PER_TURN;
     const write = async (): Promise<void> => {
       checkAborted(signal);
-      await transactEach(turn, put);
+      await transactEach(turn, put, wait);
       rows += turn.length;
       turn = [];
       onProgress?.({ rows });
@@ -386,7 +388,7 @@ export class OpenTable {
     const load = this.sourceOf(options);
     const { onProgress, signal } = options;
     let count = 0;
-    await this.replaceWith(load, async (replacement) => {
+    await this.replaceWith(load, this.restoreWait(signal), async (replacement) => {
       for await (const input of source) {
         replacement.add(input);
         load?.addValues(Object.entries(input).flat());
@@ -400,6 +402,10 @@ export class OpenTable {
     onProgress?.({ rows: count });
   }
 
+  restoreWait(signal: AbortSignal | undefined): RestoreWait {
+    return { store: () => this.#store, signal };
+  }
+
   sourceOf(options: LoadOptions): LoadSource | undefined {
     return sourceOf(this.#store, options);
   }
@@ -407,6 +413,7 @@ export class OpenTable {
   /** Makes the table hold the rows that `fill` adds, in one transaction. */
   async replaceWith(
     load: LoadSource | undefined,
+    wait: RestoreWait,
     fill: (replacement: Replacement) => Promise<void>,
     leniency?: Leniency,
   ): Promise<void> {
@@ -415,7 +422,7 @@ export class OpenTable {
     // A partition may be returning after its deletion was refused.
     await this.#store.opened();
     this.#checkOpen();
-    await replacement.commit(this.#author, load && { source: load, repeats: 0 });
+    await afterRestore(wait, () => replacement.commit(this.#author, load && { source: load, repeats: 0 }));
   }
 
   *conflicts(): Generator<readonly AnyRow[], undefined, undefined> {

@@ -3,7 +3,7 @@ import { setTimeout } from "node:timers/promises";
 import { createMemoryNetwork, createNode, digestOf } from "@coppice/replication";
 import { createGroupStore, exportGroups, importGroups, memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { defineTable, openTable, transact, unchecked } from "../index.ts";
+import { defineTable, importRows, openTable, transact, unchecked } from "../index.ts";
 
 const schema = unchecked<{ list: string; id: string }>();
 const cards = defineTable({ name: "cards", key: ["list", "id"], partitionBy: "list", schema });
@@ -67,7 +67,7 @@ async function halfRestored() {
     await until(() => node.peers().every(({ id }) => id !== second.id));
   };
   const reconnect = (): Promise<unknown> => (network.heal(), second.connect("memory:/writer"));
-  return { table, move, isRefused, rows, cut, reconnect, skip: (ms: number) => (skipped += ms) };
+  return { node, table, move, isRefused, rows, cut, reconnect, skip: (ms: number) => (skipped += ms) };
 }
 
 test("a move is refused in both directions until the second state arrives", async () => {
@@ -103,4 +103,53 @@ test("the refusal ends if the restored node does not return", async () => {
   await until(() => !isRefused());
   move("x", "x", "y");
   expect(rows()).toEqual(["y:mistake", "y:x", "y:y"]);
+});
+
+type Cards = Awaited<ReturnType<typeof halfRestored>>["table"];
+const NEW = ["x", "y"].map((list) => ({ list, id: "new" }));
+const ADDED = ["x:new", "x:x", "y:new", "y:y"];
+const REPLACED = ["x:new", "y:new"];
+const IMPORTED = { rows: 2, replaced: 0, bad: 0, skipped: 0, ignoredColumns: [] };
+
+function importNew(table: Cards, options: { signal?: AbortSignal; replace?: boolean }): Promise<unknown> {
+  const text = NEW.map((row) => `${JSON.stringify(row)}\n`).join("");
+  return importRows(table, new Blob([text]), { format: "jsonl", ...options });
+}
+
+const CALLS: [string, (table: Cards, options: { signal?: AbortSignal }) => Promise<unknown>, unknown, string[]][] = [
+  ["putAll", (table, options) => table.putAll(NEW, options), 2, ADDED],
+  ["replaceAll", (table, options) => table.replaceAll(NEW, options), undefined, REPLACED],
+  ["importRows", importNew, IMPORTED, ADDED],
+  ["importRows with replace", (table, options) => importNew(table, { ...options, replace: true }), IMPORTED, REPLACED],
+];
+
+test.each(CALLS)("%s waits for the restore, and all of its rows stay", async (_, call, result, expected) => {
+  const { table, rows, cut, reconnect, skip } = await halfRestored();
+  await cut();
+  const writing = call(table, {});
+  await reconnect();
+  await until(() => !table.has(["y", "mistake"]));
+  expect(rows()).toEqual(["x:x", "y:y"]);
+  skip(30_000);
+  expect(await writing).toEqual(result);
+  expect(rows()).toEqual(expected);
+});
+
+test.each(["signal", "table", "node"] as const)("the wait for a restore ends with the %s", async (what) => {
+  const { node, table, cut } = await halfRestored();
+  await cut();
+  const controller = new AbortController();
+  const outcomes = Promise.allSettled(CALLS.map(([, call]) => call(table, { signal: controller.signal })));
+  await setTimeout(10);
+  if (what === "signal") controller.abort({ code: "CLOSED" });
+  else await { node, table }[what].close();
+  expect(await outcomes).toMatchObject(CALLS.map(() => ({ reason: { code: "CLOSED" } })));
+});
+
+test("a putAll within one partition does not wait for the restore", async () => {
+  const { table, cut } = await halfRestored();
+  await cut();
+  const writing = table.putAll(NEW.slice(0, 1));
+  expect(table.has(["x", "new"])).toBe(true);
+  await writing;
 });

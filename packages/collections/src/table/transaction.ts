@@ -2,6 +2,7 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import { Acknowledged, type MutateOptions, type BaseNode, OpenWrite } from "@coppice/replication";
 import { internalsOf } from "@coppice/replication/internal";
 import type { TableDefinition } from "./definition.ts";
+import { type RestoreWait, afterRestore, checkTogether } from "./pending-restore.ts";
 import type { AnyRow } from "./table-index.ts";
 import type { GroupMutator, TableGroup } from "./table-group.ts";
 
@@ -204,10 +205,7 @@ class Transaction {
     if (this.#failure !== undefined) throw this.#failure.error;
     for (const { write } of this.#open.values()) write.check();
     if (this.#node !== undefined && this.#open.size + this.#reliesOn.size > 1)
-      internalsOf(this.#node).checkTogether([
-        ...this.#open.keys(),
-        ...Array.from(this.#reliesOn.keys(), ({ key }) => key),
-      ]);
+      checkTogether(this.#node, [...this.#open.keys(), ...Array.from(this.#reliesOn.keys(), ({ key }) => key)]);
     for (const [{ key: name, table }, { keys, replaced }] of this.#groups) {
       const write = this.#open.get(name)?.write;
       if (write?.isPrechecked !== true) continue;
@@ -401,19 +399,25 @@ function run<Result>(
  * Writes items in one transaction, or on a client in as many as it takes to keep each event small enough to be sent. If
  * `write` returns a function, the transaction ends there, and the function is called before the next one.
  */
-export async function transactEach<Item>(items: readonly Item[], write: (item: Item) => unknown): Promise<void> {
+export async function transactEach<Item>(
+  items: readonly Item[],
+  write: (item: Item) => unknown,
+  wait: RestoreWait,
+): Promise<void> {
   const isNested = current !== undefined;
   const writes: TableWrite<void>[] = [];
-  for (let next = 0; next < items.length;) {
+  for (let done = 0; done < items.length;) {
     let after: unknown;
-    const written = transactByGroup(() => {
-      do after = write(items[next++] as Item);
-      while (next < items.length && typeof after !== "function" && (isNested || current?.isLarge !== true));
+    await afterRestore(wait, () => {
+      let next = done;
+      const written = transactByGroup(() => {
+        do after = write(items[next++] as Item);
+        while (next < items.length && typeof after !== "function" && (isNested || current?.isLarge !== true));
+      });
+      done = next;
+      return typeof after === "function" ? writes.push(written) : written;
     });
-    if (typeof after === "function") {
-      writes.push(written);
-      after();
-    } else await written;
+    if (typeof after === "function") after();
   }
   await Promise.all(writes);
 }
