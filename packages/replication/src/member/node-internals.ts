@@ -1,6 +1,6 @@
 // What the server needs of a node to report on it, and to count repeated requests once.
 import { type AnyCrdtType, VersionVector, unixMs } from "@coppice/crdt";
-import { type GroupId, encodeGroupId, withLookups } from "@coppice/storage";
+import { type ExportSource, type GroupId, encodeGroupId, withLookups } from "@coppice/storage";
 import { abortable, nextTurn } from "@coppice/storage/basics";
 import type { AccessControl } from "../access/access-control.ts";
 import { type UserRate, perMinute } from "../core/serving/user-rates.ts";
@@ -21,6 +21,7 @@ import { type DrainOptions, type DrainResult, drain } from "./drain.ts";
 import type { FirstCopy } from "./first-copy.ts";
 import type { Fleet } from "./fleet.ts";
 import { MemberRole } from "./member-role.ts";
+import { type NodeExportOptions, exportNode } from "./node-export.ts";
 import type { NodeServices } from "./node-services.ts";
 import { MANY_ACTORS } from "../core/sync/actor-warnings.ts";
 import { type Node, servicesOf } from "./node.ts";
@@ -30,6 +31,13 @@ import { UserWrites } from "./user-writes.ts";
 
 /** Groups looked at in one turn of the event loop. */
 const SLICE_GROUPS = 2000;
+
+/** A group whose last load failed, or that lacks data after damage. */
+interface GroupFault {
+  readonly id: GroupId;
+  readonly kind: "unreadable" | "unread" | "incomplete";
+  readonly failure: unknown;
+}
 
 /** The constructor throws `CLOSED` for a node that is closed, and `TypeError` for one of `createClient`. */
 export class NodeInternals {
@@ -167,6 +175,25 @@ export class NodeInternals {
       if (writtenAt > time && !group.isEmpty) fn(group.id, writtenAt);
       if (++count % SLICE_GROUPS === 0) await nextTurn();
     }
+  }
+
+  /** As `exportGroups` of the node's storage, with the writes that are only in memory. */
+  export(storage: ExportSource, options: NodeExportOptions): AsyncGenerator<Uint8Array> {
+    return exportNode(this.#services, storage, options);
+  }
+
+  /** The faults that are known so far. Loads no group. */
+  async groupFaults(): Promise<GroupFault[]> {
+    const faults: GroupFault[] = [];
+    let count = 0;
+    for (const group of this.#driver.core.groups.views()) {
+      const { failure } = group;
+      if (group.phase === "failed") faults.push({ id: group.id, kind: "unreadable", failure });
+      else if (failure !== undefined) faults.push({ id: group.id, kind: "unread", failure });
+      else if (group.isDegraded) faults.push({ id: group.id, kind: "incomplete", failure });
+      if (++count % SLICE_GROUPS === 0) await nextTurn();
+    }
+    return faults;
   }
 
   /** The groups that approach the limit of actors of the releases, and how many linked nodes have that limit. Loads none. */

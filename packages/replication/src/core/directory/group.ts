@@ -32,6 +32,7 @@ export type GroupView = Readonly<
     | "typeName"
     | "epoch"
     | "phase"
+    | "failure"
     | "vector"
     | "isEmpty"
     | "digest"
