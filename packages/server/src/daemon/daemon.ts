@@ -284,10 +284,7 @@ async function scheduleBackups(
   log: Log,
 ): Promise<BackupSchedule | undefined> {
   const { backups, data } = options;
-  const hasJournal = (domain: string): boolean => describeDomain(options, storage, domain).durability !== "snapshot";
-  return (
-    backups && (await BackupSchedule.start(backups, { data, node, storage, log, hasJournal, trial: trialInProcess }))
-  );
+  return backups && (await BackupSchedule.start(backups, { data, node, storage, log, trial: trialInProcess }));
 }
 
 async function openGateway(

@@ -35,7 +35,6 @@ async function setUp(given: Partial<BackupOptions> = {}) {
       node,
       storage,
       log: () => {},
-      hasJournal: () => false,
       trial,
     });
     onTestFinished(() => schedule.close());

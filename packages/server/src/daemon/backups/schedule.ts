@@ -5,7 +5,8 @@
  */
 import { join } from "node:path";
 import type { Node } from "@coppice/replication";
-import { type GroupStorage, exportGroups } from "@coppice/storage";
+import { NodeInternals } from "@coppice/replication/internal";
+import type { GroupStorage } from "@coppice/storage";
 import { readIfThere, writePrivate } from "@coppice/storage/private-file";
 import type { Log } from "../log.ts";
 import { ServerError } from "../../error.ts";
@@ -21,8 +22,6 @@ export interface ScheduleEnvironment {
   readonly node: Node;
   readonly storage: GroupStorage;
   readonly log: Log;
-  /** Whether writes to a domain are stored at once, and not only with the next snapshot. */
-  readonly hasJournal: (domain: string) => boolean;
   readonly trial: (file: string, options: TrialOptions) => Promise<TrialReport>;
 }
 
@@ -138,18 +137,12 @@ export class BackupSchedule implements Backups, AsyncDisposable {
   }
 
   async #write(name: string, tell: ((groups: number) => void) | undefined): Promise<void> {
-    const { node, storage, hasJournal } = this.#environment;
+    const { node, storage } = this.#environment;
     const { signal } = this.#closing;
     const location = await backupLocation(this.#options.to);
     await removeDrafts(location, node.id, signal);
-    // Snapshots only where they are needed: they shorten the journals, and so how far back a restore can go.
-    const stored = [...node.countGroups().keys()].every(hasJournal)
-      ? node.sync({ signal })
-      : node.snapshot(undefined, { signal });
-    // What a storage holds is saved also when it refuses writes.
-    await stored.catch(() => {});
-    // Without histories: they reach back only minutes, and reading each one holds up the commits.
-    const chunks = exportGroups(storage, { signal, onProgress: ({ groups }) => tell?.(groups) });
+    // Without histories, which reach back only minutes and can double the size.
+    const chunks = new NodeInternals(node).export(storage, { signal, onProgress: ({ groups }) => tell?.(groups) });
     await location.write(name, chunks, signal);
   }
 

@@ -1,5 +1,6 @@
-import { Readable } from "node:stream";
-import { type ExportSource, encodeGroupPrefix, exportGroups } from "@coppice/storage";
+import { Readable, finished } from "node:stream";
+import { NodeInternals } from "@coppice/replication/internal";
+import { type ExportSource, encodeGroupPrefix } from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
 import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
@@ -32,17 +33,20 @@ export function exportRoutes(app: FastifyInstance, context: RouteContext, storag
     async ({ query, grant }, reply) => {
       const prefix = query.prefix === undefined ? undefined : parseGroupPrefix(query.prefix);
       if (prefix !== undefined) encodeGroupPrefix(prefix);
-      // What was applied and not yet committed belongs to the moment that is asked for.
-      await context.node.sync();
-      grant.checkValid();
       const history = query.history === "true";
       const selection = prefix === undefined ? {} : { prefix };
-      const chunks = exportGroups(checkedSource(storage, context, grant), {
+      const chunks = new NodeInternals(context.node).export(checkedSource(storage, context, grant), {
         ...selection,
         history,
         signal: context.closing,
       });
+      // Up to the first chunk, a failure can still be answered with a status.
+      const first = await chunks.next();
       const stream = Readable.from(chunks, { objectMode: false });
+      stream.unshift(first.value);
+      // However the response ends, the storage must stop keeping groups for it.
+      finished(reply.raw, () => stream.destroy());
+      grant.checkValid();
       // Half an export shows that it is one: its end is marked.
       const stop = grant.onEnd(() => stream.destroy(new ServerError("TOKEN_REVOKED", "the token was revoked")));
       stream.once("close", stop);
