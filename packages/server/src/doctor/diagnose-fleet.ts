@@ -1,13 +1,20 @@
 // Judges what one server of a fleet knows, and says what to do. No I/O.
 import { type Facts, certificate } from "./diagnose.ts";
 import { type Finding, type Result, SEVERITIES, error, ok, warning } from "./finding.ts";
+import { type Remedies, groupFaults } from "./group-faults.ts";
 
 /** Every request waits for the database at least once. */
 const SLOW_MS = 1000;
+const CHECK = 'Run "coppice check --fleet".';
+const GROUP_REMEDIES: Remedies = {
+  unreadable: CHECK,
+  unread: "Check PostgreSQL and the network. The next request for a group reads it again.",
+  incomplete: CHECK,
+};
 
 export interface FleetFacts extends Pick<
   Facts,
-  "now" | "storageFailure" | "certificateEnd" | "isHttpRemote" | "isDraining" | "notices"
+  "now" | "faultyGroups" | "storageFailure" | "certificateEnd" | "isHttpRemote" | "isDraining" | "notices"
 > {
   /** Its address without a password. */
   readonly database: string;
@@ -23,10 +30,11 @@ export function diagnoseFleet(facts: FleetFacts): Finding[] {
     { area: "members", ...servers(facts) },
     { area: "backups", ...ok("not checked: a fleet relies on the backups of its database") },
   ];
+  for (const fault of groupFaults(facts.faultyGroups, GROUP_REMEDIES)) findings.push({ area: "database", ...fault });
   if (damage !== undefined) {
     findings.push({
       area: "database",
-      ...warning(`damage was found: ${damage.message}`, 'Run "coppice check --fleet".'),
+      ...warning(`damage was found: ${damage.message}`, CHECK),
     });
   }
   return findings.toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));

@@ -31,6 +31,7 @@ const WELL: Facts = {
   now: NOW,
   disks: [ok("room")],
   storageFailure: undefined,
+  faultyGroups: [],
   isClockAhead: false,
   future: { count: 0, groups: [], until: 0 },
   addresses: ["/ip4/192.0.2.1/tcp/1"],

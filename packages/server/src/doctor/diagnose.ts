@@ -4,6 +4,7 @@ import type { BackupsBody } from "../backup-status.ts";
 import type { LoggedNotice } from "../notice-log.ts";
 import { type Member, type MembersBody, displayName, isMissing } from "../members/member.ts";
 import { AREAS, type Finding, type Result, SEVERITIES, duration, error, ok, orOk, warning } from "./finding.ts";
+import { type FaultyGroup, type Remedies, groupFaults } from "./group-faults.ts";
 
 /** An offset includes the time that a heartbeat takes. */
 export const OFFSET_MS_MAX = 5000;
@@ -11,12 +12,19 @@ const RENEW_MS = 14 * 86_400_000;
 /** A notice that nothing takes back counts for so long. */
 const RECENT_MS = 600_000;
 const LOOPBACK = /^\/(?:ip4\/127\.|ip6\/::1\/)/;
+const GROUP_REMEDIES: Remedies = {
+  unreadable:
+    'Stop the node, and run "coppice check", then "coppice repair" if it finds damage. If a newer version wrote the groups, upgrade.',
+  unread: 'Check the disk or the database, then run "coppice recover" to read the groups again.',
+  incomplete: 'Link a peer that has the groups, and run "coppice verify". Without one, restore a backup.',
+};
 
 export interface Facts extends MembersBody {
   readonly now: number;
   readonly disks: readonly Result[];
   /** Why writes do not reach the storage. */
   readonly storageFailure: string | undefined;
+  readonly faultyGroups: readonly FaultyGroup[];
   readonly isClockAhead: boolean;
   /** Groups with writes from the future: how many, some of them, and the date of the latest write. */
   readonly future: { readonly count: number; readonly groups: readonly string[]; readonly until: number };
@@ -46,7 +54,7 @@ export function diagnose(facts: Facts): Finding[] {
   const agrees =
     compared === 0 ? "no peer to compare with" : `within ${duration(OFFSET_MS_MAX)} of ${counted(compared, "peer")}`;
   const results: Record<(typeof AREAS)[number], readonly Result[]> = {
-    disk: [...storage(facts), ...facts.disks],
+    disk: [...storage(facts), ...groupFaults(facts.faultyGroups, GROUP_REMEDIES), ...facts.disks],
     clock: orOk([...clocks(facts), ...futureWrites(facts)], `${agrees}; no writes from the future`),
     addresses: orOk(addresses(facts), facts.addresses.map((address) => address.replace(/\/p2p\/.*/, "")).join(", ")),
     certificates: [certificate(facts)],

@@ -4,6 +4,8 @@
 export const AREAS = ["disk", "clock", "addresses", "certificates", "members", "versions", "backups"] as const;
 /** `error`: writes are refused or at risk now. `warning`: they will be, or might be. */
 export const SEVERITIES = ["error", "warning", "ok"] as const;
+/** The most groups that a finding names. */
+export const GROUPS_MAX = 1000;
 
 export interface Finding {
   readonly area: (typeof AREAS)[number] | "database";

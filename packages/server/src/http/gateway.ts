@@ -437,7 +437,7 @@ function addRoutes(
   const { members } = context;
   exportMemberMetrics(metrics.registry, context.node, readiness.catchUp, members);
   metricsRoutes(app, metrics, members);
-  if (context.fleet !== undefined) fleetDiagnosisRoutes(app, context.fleet, readiness, options.notices);
+  if (context.fleet !== undefined) fleetDiagnosisRoutes(app, context.node, context.fleet, readiness, options.notices);
   if (members === undefined || context.fleet !== undefined) return;
   memberRoutes(app, context, members);
   diagnosisRoutes(app, { ...options, members, readiness });

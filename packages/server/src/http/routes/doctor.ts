@@ -13,9 +13,7 @@ import type { Members } from "../../members/members.ts";
 import { type Facts, OFFSET_MS_MAX, diagnose } from "../../doctor/diagnose.ts";
 import { diagnoseFleet } from "../../doctor/diagnose-fleet.ts";
 import { checkDisks } from "../../doctor/disk.ts";
-import { AREAS, type DiagnosisBody, type Finding, SEVERITIES } from "../../doctor/finding.ts";
-
-const GROUPS_MAX = 1000;
+import { AREAS, type DiagnosisBody, type Finding, GROUPS_MAX, SEVERITIES } from "../../doctor/finding.ts";
 
 export interface DiagnosisContext {
   readonly node: Node;
@@ -45,6 +43,7 @@ export function diagnosisRoutes(app: FastifyInstance, context: DiagnosisContext)
 
 export function fleetDiagnosisRoutes(
   app: FastifyInstance,
+  node: Node,
   { journal }: FleetServer,
   readiness: Readiness,
   notices: NoticeLog | undefined,
@@ -56,6 +55,7 @@ export function fleetDiagnosisRoutes(
       database: journal.name,
       storageFailure,
       responseMs: performance.now() - startMs,
+      faultyGroups: await faultyGroups(new NodeInternals(node)),
       now: Date.now(),
       certificateEnd: certificateEnd(app),
       isHttpRemote: isHttpRemote(app),
@@ -91,6 +91,7 @@ async function gatherFacts(app: FastifyInstance, context: DiagnosisContext): Pro
   return {
     disks: await checkDisks(context.directories ?? []),
     storageFailure: await readiness.checkStorage().then(() => undefined, causeOf),
+    faultyGroups: await faultyGroups(internals),
     future: await futureWrites(internals),
     manyActors: await manyActors(internals),
     now: Date.now(),
@@ -113,6 +114,14 @@ async function manyActors(node: NodeInternals): Promise<Facts["manyActors"]> {
   const { groups, olderNodes } = await node.manyActors();
   const largest = groups.toSorted(([, a], [, b]) => b - a).slice(0, GROUPS_MAX);
   return largest[0] && { groups: largest.map(([id]) => formatGroupId(id)), most: largest[0][1], olderNodes };
+}
+
+async function faultyGroups(node: NodeInternals): Promise<Facts["faultyGroups"]> {
+  return (await node.groupFaults()).map(({ id, kind, failure }) => ({
+    id: formatGroupId(id),
+    kind,
+    cause: failure === undefined ? undefined : causeOf(failure),
+  }));
 }
 
 function causeOf(error: unknown): string {
