@@ -22,6 +22,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["crdt", "the types alone, beside Yjs: ten seconds"],
   ["lists", "the type list beside the arrays of Yjs and Automerge: a minute and a half"],
   ["storage", "the group store beside the raw engine, and shared-storage where it has servers: some minutes"],
+  ["backup", "a backup with history beside an export, on each engine; starts PostgreSQL: a minute"],
   ["collections", "tables beside Map, TinyBase, TanStack DB and RxDB, and a million rows: some minutes"],
   ["shared-storage", "PostgreSQL and S3 beside their raw clients, needs COPPICE_POSTGRES or COPPICE_S3: a minute"],
   ["transport", "frames over libp2p beside raw libp2p and TCP: half a minute"],
