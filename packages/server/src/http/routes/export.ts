@@ -33,6 +33,8 @@ export function exportRoutes(app: FastifyInstance, context: RouteContext, storag
     async ({ query, grant }, reply) => {
       const prefix = query.prefix === undefined ? undefined : parseGroupPrefix(query.prefix);
       if (prefix !== undefined) encodeGroupPrefix(prefix);
+      // In a fleet, this also learns of revocations at other servers.
+      if (context.fleet !== undefined) await context.node.sync();
       const history = query.history === "true";
       const selection = prefix === undefined ? {} : { prefix };
       const chunks = new NodeInternals(context.node).export(checkedSource(storage, context, grant), {
