@@ -212,7 +212,7 @@ async function loadEach(
       try {
         await source.load(key, signal);
       } catch {
-        // Its phase says that it failed, and the report lists it.
+        // The group keeps its failure, and the report lists it.
         signal?.throwIfAborted();
         source.checkOpen();
         isLoaded = false;
@@ -257,7 +257,7 @@ async function lookAt(
   for await (const { key } of inTurns(groups)) {
     const group = source.group(key);
     events += group.vector.total();
-    if (group.phase === "failed") failed.push(source.status(group));
+    if (group.phase === "failed" || group.failure !== undefined) failed.push(source.status(group));
     else if (group.isDegraded) degraded.push(source.status(group));
     else if (loaded.has(key)) recovered++;
     if (!source.isKnownType(group.typeName)) unknown.push(source.status(group));

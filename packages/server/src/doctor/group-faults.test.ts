@@ -28,7 +28,7 @@ async function afterLoad(load: Load) {
   await node.open("n", gCounter).catch(() => {});
   const findings = async () =>
     ((await call("GET", "/v1/diagnosis")).body as DiagnosisBody).findings.filter(({ groups }) => groups !== undefined);
-  return { node, findings };
+  return { node, storage, findings };
 }
 
 const undecodable: Load = (stored) => ({
@@ -53,4 +53,11 @@ test("the finding of a failed read ends with its remedy", async () => {
   const { node, findings } = await afterLoad(failing("IO"));
   await node.recover();
   expect(await findings()).toEqual([]);
+});
+
+test("a recovery lists a group whose read fails again", async () => {
+  const { node, storage } = await afterLoad(failing("IO"));
+  vi.spyOn(storage, "loadGroups").mockImplementation(async function* () {});
+  vi.spyOn(storage, "load").mockRejectedValue(new StorageError("IO", "the cause"));
+  expect(await node.recover()).toMatchObject({ recovered: 0, failed: [{ id: "n" }] });
 });
