@@ -1,6 +1,7 @@
 // What the other packages of this project need of a node beyond its public API. Any version may change it.
 import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
+import { abortable } from "@coppice/storage/basics";
 import { isActorOf } from "./core/node-name.ts";
 import { type ListDemand, knowBelowInTime, listDemand } from "./keys/timed-listing.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
@@ -81,7 +82,7 @@ class Internals {
   ): Replica<Value, Mutator, View> | undefined {
     const { core } = this.#open.driver;
     this.#role.checkDomain(id);
-    if (core.groups.has(encodeGroupId(id))) return undefined;
+    if (core.groups.has(encodeGroupId(id)) || this.#role.driver.unlisted?.listed(id) !== undefined) return undefined;
     const type = given.forGroup?.(encodeGroupId(id)) ?? given;
     const group = core.open(id, type, false);
     const host = this.#role.host(group, type);
@@ -139,9 +140,10 @@ class Internals {
     return selectBelow(this.#open, id);
   }
 
-  /** See {@link Role.findBelow}. */
+  /** See {@link Role.findBelow}. Also waits for the backend of a domain that was just configured. */
   findBelow(id: GroupId, signal: AbortSignal): Promise<void> | undefined {
-    return this.#open.findBelow?.(id, signal);
+    const listing = this.#open.driver.unlisted?.listed(id);
+    return listing === undefined ? this.#open.findBelow?.(id, signal) : abortable(listing, signal);
   }
 
   /** See {@link listDemand}. */

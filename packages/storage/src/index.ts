@@ -81,3 +81,8 @@ export { type RepairReport, repairStorage } from "./maintenance/repair.ts";
 export { writeBehind, WriteBehindBackend, type WriteBehindOptions } from "./backends/write-behind.ts";
 export { encodingOf } from "./text-encoding.ts";
 export type { Erasable } from "./erasable.ts";
+export { domainKeyPrefixes, hasGroups, replaceInventoryOf } from "./store/domain-contents.ts";
+export { RECEIPT_SPACE, TAILS_KEY } from "./store/formats/store-keys.ts";
+export type { NodePlacement } from "./store/node-placement.ts";
+export { PLACED_SECRET } from "./store/placement.ts";
+export { recordedPlaces } from "./store/places.ts";

@@ -3,5 +3,11 @@
  * `file > test`. The reason says why no program breaks, such as a corrected result, a reworded message or an internal member.
  */
 export const DIFFERENCES = {
-  "0.3.0": [],
+  "0.3.0": [
+    {
+      file: "packages/replication/src/node/policies.test.ts",
+      test: "another durable backend for a domain of a running node causes a warning, since that node has not listed it",
+      reason: "a corrected result: the node now lists that backend, so the warning is gone",
+    },
+  ],
 };

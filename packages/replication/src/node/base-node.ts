@@ -98,6 +98,8 @@ export class BaseNode implements AsyncDisposable {
       const key = encodeGroupId(id);
       this.#role.checkDomain(id);
       checkAborted(options.signal);
+      const listing = this.#driver.unlisted?.listed(id);
+      if (listing !== undefined) return abortable(listing, options.signal).then(() => this.open(id, type, options));
       return this.#role.open(id, key, type, options);
     } catch (error) {
       return Promise.reject(error);
@@ -171,7 +173,10 @@ export class BaseNode implements AsyncDisposable {
    */
   async delete(id: GroupId, options: SignalOptions = {}): Promise<void> {
     this.#driver.checkOpen();
-    await this.#role.delete(id, checkSignal("delete", options));
+    const signal = checkSignal("delete", options);
+    const listing = this.#driver.unlisted?.listed(id);
+    if (listing !== undefined) return await abortable(listing, signal).then(() => this.delete(id, options));
+    await this.#role.delete(id, signal);
   }
 
   /**
@@ -213,6 +218,7 @@ export class BaseNode implements AsyncDisposable {
   async sync(options: SignalOptions = {}): Promise<void> {
     this.#driver.checkOpen();
     const signal = checkSignal("sync", options);
+    if (this.#driver.unlisted) await abortable(this.#driver.unlisted.settled(), signal);
     await abortable(this.#driver.settled(), signal);
     await abortable(this.#driver.storage.sync(), signal);
   }

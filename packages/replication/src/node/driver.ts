@@ -2,6 +2,7 @@
 import { type Actor, createActor } from "@coppice/crdt";
 import {
   type BaseGroupStorage,
+  type CatalogueRow,
   type GroupCommit,
   type GroupId,
   type GroupNote,
@@ -32,6 +33,7 @@ import { Interruptions } from "./interruptions.ts";
 import { removeResent } from "./resent-states.ts";
 import { SetAside } from "./set-aside.ts";
 import { type Notice, type ResolvedNodeOptions, policyOf, rosterOf } from "./settings.ts";
+import type { UnlistedDomains } from "./unlisted-domains.ts";
 
 /** How often the core looks at the clock. */
 const TICK_MS = 100;
@@ -87,6 +89,8 @@ export class Driver {
   readonly interruptions: Interruptions = new Interruptions();
   /** Whether a server judges this node's writes. */
   declare readonly isClient: boolean;
+  /** Only on a storage of `createDomains`. */
+  declare unlisted?: UnlistedDomains;
   isClosing = false;
   readonly #hooks: DriverHooks;
   readonly #stopWatchers = new Set<() => void>();
@@ -256,14 +260,17 @@ export class Driver {
 
   /**
    * Reads the catalogue; then the node can serve. Degraded groups, and those whose journal has no stored end, are
-   * loaded next, in the background.
+   * loaded next, in the background. `domain` limits it to one domain, and `isNew` to the rows that the core lacks.
    */
-  async list(signal: AbortSignal | undefined): Promise<void> {
-    if (this.core.isJudged) for (const note of await this.listNotes(WRITE_NOTE)) this.core.notes.take(note, false);
+  async list(signal: AbortSignal | undefined, domain?: string, isNew?: (row: CatalogueRow) => boolean): Promise<void> {
+    for (const note of this.core.isJudged ? await this.listNotes(WRITE_NOTE) : []) {
+      if (domain === undefined || domain === domainOf(note.id)) this.core.notes.take(note, false);
+    }
     const first: string[] = [];
-    const options = { deleted: true, journalled: true, ...(signal !== undefined && { signal }) };
+    const options = { deleted: true, journalled: true, ...(signal && { signal }), ...(domain && { prefix: [domain] }) };
     for await (const rows of this.storage.listGroups(options)) {
       for (const row of rows) {
+        if (isNew?.(row) === false) continue;
         this.core.addStored(row, row.isJournalled === true);
         if ((row.isJournalled && row.journalEnd === undefined) || row.degraded) first.push(row.key);
       }

@@ -1,5 +1,6 @@
 // Replicates and lists the groups below an id, as tables do. For a node that may be a tab, see `tabs/through-holder.ts`.
 import { type GroupId, domainOf, encodeGroupPrefix } from "@coppice/storage";
+import { abortable } from "@coppice/storage/basics";
 import type { Peer } from "../core/peers/peer.ts";
 import { Listing, isFetchingFrom } from "../core/sync/listing.ts";
 import type { ReadLevel } from "../core/sync/member-reads.ts";
@@ -48,6 +49,8 @@ export function knowBelowHere(
 async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefined, level?: ReadLevel): Promise<void> {
   const { driver, waits } = role;
   const { replicas = 0, among, due } = level ?? {};
+  const stored = driver.unlisted?.listed(id);
+  if (stored !== undefined) await abortable(stored, signal);
   if (driver.options.transport === undefined && !replicas) return;
   const { core } = driver;
   const domain = domainOf(id);

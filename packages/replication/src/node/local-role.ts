@@ -1,6 +1,6 @@
 // The role of a node on its own store. Members, clients and tabs extend it.
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupId, type NodeRecord, encodeGroupId } from "@coppice/storage";
+import { type Domains, type GroupId, type NodeRecord, encodeGroupId } from "@coppice/storage";
 import { abortable, checkAborted } from "@coppice/storage/basics";
 import type { ReadLevel } from "../core/sync/member-reads.ts";
 import type { LoginStatus } from "../core/client/own-credentials.ts";
@@ -20,6 +20,7 @@ import { PeerWaits } from "./peer-waits.ts";
 import { Pins } from "./pins.ts";
 import type { NodeHooks, OpenOptions, Role, SaveFacts } from "./role.ts";
 import { type Roster, rosterOf } from "./settings.ts";
+import { UnlistedDomains } from "./unlisted-domains.ts";
 
 /** By itself this is the role of a `createClient` without a transport. */
 export class LocalRole implements Role {
@@ -41,7 +42,11 @@ export class LocalRole implements Role {
 
   /** Runs before the transport's events are delivered. `former` is the record of the last run. */
   async start(_former: NodeRecord | undefined, signal: AbortSignal | undefined): Promise<void> {
-    await this.driver.list(signal);
+    const { driver } = this;
+    // `instanceof` would put the class into every page.
+    if ("configureDomain" in driver.storage && "attach" in driver.storage)
+      driver.unlisted = new UnlistedDomains(driver, driver.storage as Domains);
+    await (driver.unlisted?.start(signal) ?? driver.list(signal));
   }
 
   async leave(isClean: boolean): Promise<void> {

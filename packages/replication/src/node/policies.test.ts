@@ -4,7 +4,7 @@ import { levelStorage } from "@coppice/storage/level";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { createNode } from "../create-node.ts";
 
 async function directory(): Promise<string> {
@@ -32,30 +32,6 @@ test("each domain is written as its policy says", async () => {
   await expect.poll(() => node.group(["quick", "a"])?.snapshotBytes).toBeGreaterThan(0);
   expect(node.group(["plain", "a"])).toMatchObject({ snapshotBytes: 0 });
   expect(node.group(["rough", "a"])).toMatchObject({ snapshotBytes: 0, journalBytes: 0 });
-});
-
-test("another durable backend for a domain of a running node causes a warning, since that node has not listed it", async () => {
-  const data = await directory();
-  const adapter = levelStorage(join(data, "views"));
-  const storage = createDomains({ adapter: levelStorage(join(data, "main")) });
-  storage.configureDomain("views", { adapter });
-  const first = await createNode({ types: [gCounter], storage });
-  await (await first.open(["views", "a"], gCounter)).mutate((counter) => counter.increment());
-  await first.close();
-
-  storage.resetDomain("views");
-  const second = await createNode({ types: [gCounter], storage });
-  onTestFinished(() => second.close());
-  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  storage.configureDomain("views", { adapter });
-  storage.configureDomain("cache", { adapter: memoryStorage() });
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('domain "views" was configured late')]]);
-  await second.close();
-
-  const third = await createNode({ types: [gCounter], storage });
-  onTestFinished(() => third.close());
-  expect((await third.open(["views", "a"], gCounter)).value()).toBe(1);
 });
 
 test("a policy that makes no sense is refused by its place", async () => {

@@ -111,3 +111,12 @@ export function sideText(_location: string, _name: string): undefined {
 export function mayExist(_location: string): boolean {
   return true;
 }
+
+/** A location is the name of a database, which cannot move. */
+export function absolutePath(path: string): string {
+  return path;
+}
+
+export function followMove(path: string, _before: string, _now: string): string {
+  return path;
+}

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, fstatSync, readdirSync, statSync } from "node:fs";
 import { appendFile, open, readdir, readFile, realpath, rm, stat, statfs } from "node:fs/promises";
-import { join } from "node:path";
+import { join, relative, resolve, sep } from "node:path";
 import { promisify } from "node:util";
 import * as zlib from "node:zlib";
 import type { SideText } from "../backend.ts";
@@ -214,4 +214,14 @@ async function identityOf(path: string): Promise<string> {
 /** Whether something may be stored at a location. */
 export function mayExist(location: string): boolean {
   return existsSync(location);
+}
+
+export function absolutePath(path: string): string {
+  return resolve(path);
+}
+
+/** Where `path` is after the directory `before` was moved or copied to `now`. A path outside it may have stayed. */
+export function followMove(path: string, before: string, now: string): string {
+  const moved = resolve(now, relative(before, path));
+  return path.startsWith(before + sep) || existsSync(moved) ? moved : path;
 }

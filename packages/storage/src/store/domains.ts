@@ -23,7 +23,8 @@ import { createGroupStore } from "./group-store.ts";
 import { Lifecycle } from "../lifecycle.ts";
 import { memoryStorage } from "../backends/memory.ts";
 import { mergePages } from "./merge-pages.ts";
-import { warnOnce } from "../option-names.ts";
+import { type DomainsUser, NodePlacement } from "./node-placement.ts";
+import { Placement } from "./placement.ts";
 import {
   AUTO_SAVE_MS,
   checkAutoSave,
@@ -39,6 +40,8 @@ export interface DomainOptions {
   readonly inMemory?: boolean;
   /** Only with `inMemory`: how long a commit waits to be saved at most, or "never". Default 5000. */
   readonly autoSaveMs?: number | "never";
+  /** Whether the domain may start empty although the node has stored its groups elsewhere. Deletes nothing. Default false. */
+  readonly fresh?: boolean;
 }
 
 /** {@link DomainOptions} with every default filled in. */
@@ -87,8 +90,10 @@ export class Domains implements GroupStorage {
   readonly #configs = new Map<string, DomainConfig>();
   readonly #routes = new Map<StorageBackend, Route>();
   readonly #lifecycle = new Lifecycle();
-  /** While a node runs on it: the configurations with which that node has listed its groups. */
-  #listedWith: ReadonlyMap<string, DomainConfig> | undefined;
+  /** Set while a node runs on it. */
+  #node: NodePlacement | undefined;
+  /** @internal For the other packages of this project. */
+  readonly placement: Placement;
 
   constructor(options: DomainsOptions) {
     checkStoreOptions("createDomains", options, ["adapter", "onError", "schedule"]);
@@ -96,9 +101,21 @@ export class Domains implements GroupStorage {
     checkFunctions({ onError, schedule });
     this.#options = options;
     this.#fallback = { ...configOf({ adapter }), configured: false };
+    this.placement = new Placement({
+      home: adapter,
+      configured: () => this.configured,
+      configOf: (domain) => this.domainConfig(domain),
+      open: async (wanted) => {
+        await this.#route(this.#configOf(wanted));
+        return this.#routes.get(wanted)?.backend ?? wanted;
+      },
+    });
   }
 
-  /** Sets where a domain's groups are stored. Call it before `createNode`. Throws `INVALID_OPTIONS`, `INVALID_ADAPTER` or `IN_USE`. */
+  /**
+   * Sets where a domain's groups are stored. A running node lists them in the background; its `open`, `delete` and `sync` wait for
+   * that. Throws `INVALID_OPTIONS`, `INVALID_ADAPTER` or `IN_USE`.
+   */
   configureDomain(domain: string, options: DomainOptions): void {
     checkDomain(domain);
     const config = configOf(options);
@@ -107,8 +124,7 @@ export class Domains implements GroupStorage {
         throw new StorageError("INVALID_OPTIONS", "domains that share an adapter must keep it in the same way");
       }
     }
-    this.#change(domain, config);
-    this.#warnIfUnlisted(domain, config.adapter);
+    this.#change(domain, config, options.fresh === true);
   }
 
   /** The options of a domain, with defaults; those of the default when it is not configured. */
@@ -128,6 +144,11 @@ export class Domains implements GroupStorage {
     return !isDurable(this.domainConfig("")) && this.#used().some(isDurable);
   }
 
+  /** @internal Called by a node that starts on this storage. */
+  attach(user: DomainsUser): NodePlacement {
+    return (this.#node = new NodePlacement(this.placement, user, this.configured));
+  }
+
   /** Returns the backend of a domain. */
   adapter(domain: string): StorageBackend {
     return this.domainConfig(domain).adapter;
@@ -136,7 +157,7 @@ export class Domains implements GroupStorage {
   /** Forgets a domain's configuration. Throws `IN_USE`. */
   resetDomain(domain: string): void {
     checkDomain(domain);
-    this.#change(domain, undefined);
+    this.#change(domain, undefined, true);
   }
 
   /** Forgets the configuration of every domain, or of none when one is `IN_USE`. */
@@ -215,6 +236,7 @@ export class Domains implements GroupStorage {
       [...parts].map(async ([home, part]) => (await this.#route(home)).commit(part, options)),
     );
     for (const result of results) if (result.status === "rejected") throw result.reason;
+    await this.#node?.committed(commit);
   }
 
   async load(id: GroupId, options: { signal?: AbortSignal } = {}): Promise<StoredGroup | undefined> {
@@ -316,10 +338,7 @@ export class Domains implements GroupStorage {
   }
 
   async writeNode(record: NodeRecord): Promise<void> {
-    const store = await this.#nodeStore();
-    // A node writes its record before it lists its groups.
-    this.#listedWith ??= new Map(this.#configs);
-    await store.writeNode(record);
+    await (await this.#nodeStore()).writeNode(record);
   }
 
   async readSecret(name: string): Promise<Uint8Array | undefined> {
@@ -340,7 +359,7 @@ export class Domains implements GroupStorage {
   }
 
   async #closeAll(): Promise<void> {
-    this.#listedWith = undefined;
+    this.#node = undefined;
     const results = await Promise.allSettled([...this.#routes.keys()].map((adapter) => this.#closeRoute(adapter)));
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
@@ -354,10 +373,15 @@ export class Domains implements GroupStorage {
     if (status !== "open") throw new StorageError("NOT_OPEN", `the storage domains are not open (${status})`);
   }
 
-  #change(domain: string, config: DomainConfig | undefined): void {
+  #change(domain: string, config: DomainConfig | undefined, isFresh: boolean): void {
     this.#checkIdle(domain, config ?? this.#fallback);
+    const former = this.adapter(domain);
+    if (config !== undefined) this.#node?.checkMove(domain, former, config.adapter);
     if (config === undefined) this.#configs.delete(domain);
     else this.#configs.set(domain, config);
+    this.placement.setFresh(domain, isFresh);
+    if (config === undefined) this.#node?.reset(domain);
+    else this.#node?.configured(domain, former, config.adapter);
   }
 
   /** A domain must not move while its adapter is open: what was stored would seem lost. */
@@ -366,15 +390,6 @@ export class Domains implements GroupStorage {
     if (now.adapter === next.adapter && sameMode(now, next)) return;
     if (!now.configured || !this.#routes.has(now.adapter)) return;
     throw new StorageError("IN_USE", `domain ${JSON.stringify(domain)} is open: close it with closeDomain first`);
-  }
-
-  /** A node lists the stored groups only when it starts, and would take those of another backend for new ones. An empty one works. */
-  #warnIfUnlisted(domain: string, adapter: StorageBackend): void {
-    if (this.#listedWith === undefined || !adapter.capabilities.durable) return;
-    if ((this.#listedWith.get(domain) ?? this.#fallback).adapter === adapter) return;
-    const reason =
-      "the running node will not find groups that its backend already has; call configureDomain before createNode";
-    warnOnce(`domain ${JSON.stringify(domain)} was configured late: ${reason}`);
   }
 
   #configOf(adapter: StorageBackend): DomainConfig {
@@ -486,8 +501,8 @@ function checkDomain(domain: string): void {
 }
 
 function configOf(options: DomainOptions): DomainConfig {
-  checkOptions("a domain", options, ["adapter", "inMemory", "autoSaveMs"]);
-  const { adapter, inMemory = false, autoSaveMs } = options;
+  checkOptions("a domain", options, ["adapter", "inMemory", "autoSaveMs", "fresh"]);
+  const { adapter, inMemory = false, autoSaveMs, fresh = false } = options;
   if (!isStorageBackend(adapter)) {
     throw new StorageError(
       "INVALID_ADAPTER",
@@ -495,6 +510,7 @@ function configOf(options: DomainOptions): DomainConfig {
     );
   }
   if (typeof inMemory !== "boolean") throw new StorageError("INVALID_OPTIONS", "inMemory must be true or false");
+  if (typeof fresh !== "boolean") throw new StorageError("INVALID_OPTIONS", "fresh must be true or false");
   if (!inMemory) {
     if (autoSaveMs !== undefined) throw new StorageError("INVALID_OPTIONS", "autoSaveMs requires inMemory");
     return { adapter, inMemory, autoSaveMs: "never", configured: true };

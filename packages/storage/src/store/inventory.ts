@@ -147,7 +147,7 @@ export class Inventory {
   async #mend(): Promise<void> {
     await this.#inTurn(async () => {
       const { entries } = await readInventory(this.#text);
-      await this.#text?.replace([...entries.values()].map(lineOf).join(""));
+      await this.#text?.replace(inventoryText([...entries.values()]));
       this.#isTorn = false;
     });
   }
@@ -228,6 +228,11 @@ export async function readInventory(text: SideText | undefined): Promise<Invento
 /** All but the last line where a crash has cut that short. */
 function wholeLines(text: string): string {
   return text.slice(0, text.lastIndexOf("\n") + 1);
+}
+
+/** Without a total, so the next start compares it with the stored groups. */
+export function inventoryText(entries: readonly InventoryEntry[]): string {
+  return entries.map(lineOf).join("");
 }
 
 function lineOf({ key, epoch, time, type }: InventoryEntry): string {

@@ -96,6 +96,11 @@ export class GroupDirectory implements Groups {
     return this.#awake.has(key) || this.#find(key) !== undefined;
   }
 
+  /** Also true for a group that has left, until its row is removed. */
+  hasRow(key: string): boolean {
+    return this.#records.find(key) !== undefined;
+  }
+
   get(key: string): Group | undefined {
     const awake = this.#awake.get(key);
     if (awake !== undefined) return awake;

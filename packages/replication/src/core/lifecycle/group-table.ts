@@ -91,6 +91,8 @@ export class GroupTable {
   readonly changeListeners: Set<(key: string) => void> = new Set();
   /** Called with each group that was loaded, before anything is applied to it. */
   declare onLoaded?: (group: Group) => void;
+  /** Whether a domain may have stored groups that are not known yet. */
+  declare isUnlisted?: (domain: string) => boolean;
   readonly #environment: GroupTableEnvironment;
   readonly #types = new Map<string, AnyCrdtType>();
   readonly #unlocked = new WeakMap<Group, AnyCrdtType>();
@@ -192,7 +194,7 @@ export class GroupTable {
   /** Adds a group that a peer has; undefined when this node does not replicate its domain, or has no room. */
   addFromPeer(id: GroupId, ref: GroupRef): Group | undefined {
     if (!this.isInterestedIn(domainOf(id)) || !this.#environment.replicates(ref.key)) return undefined;
-    if (this.room(ref.epoch) === 0) return undefined;
+    if (this.isUnlisted?.(domainOf(id)) === true || this.room(ref.epoch) === 0) return undefined;
     const group = this.#add(id, ref);
     if (this.#types.get(ref.type) === undefined && group.phase !== "deleted") {
       this.#notice("UNKNOWN_TYPE", group, `is of type ${ref.type}, whose code this node does not have`);

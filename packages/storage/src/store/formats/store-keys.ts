@@ -36,9 +36,23 @@ export const SWEEP_SPACE = "x";
 export const QUARANTINE_SPACE = "q";
 export const SUPERSEDED_SPACE = "o";
 export const NOTE_SPACE = "m";
+/** @internal For the other packages of this project. */
 export const RECEIPT_SPACE = "r";
 export const NODE_KEYS = ["na", "nb"] as const;
+/** @internal For the other packages of this project. */
 export const TAILS_KEY = "j";
+/** The spaces in which a group key follows the letter. */
+export const GROUP_SPACES: readonly string[] = [
+  RECORD_SPACE,
+  APART_SPACE,
+  PART_SPACE,
+  LOOSE_SPACE,
+  END_SPACE,
+  EARLIER_SPACE,
+  SWEEP_SPACE,
+  QUARANTINE_SPACE,
+  SUPERSEDED_SPACE,
+];
 
 /** Which of a group's two records. */
 export type Slot = 0 | 1;
