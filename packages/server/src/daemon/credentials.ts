@@ -4,8 +4,7 @@ import { makePrivateDirectory } from "@coppice/storage/private-file";
 import { keepToken, readSharedTokens } from "../auth/shared-tokens.ts";
 import { type StoredToken, readTokens, writeTokens } from "../auth/token-files.ts";
 import { openFleet } from "./fleet-transfer.ts";
-import { existingLayout, openDirectory } from "./offline.ts";
-import { PLAIN_LAYOUT, readLayout } from "./layout.ts";
+import { openExisting, openToWrite } from "./offline.ts";
 
 /** The secret of a node that lists its shares, and the kind of a fleet's record of one. */
 const SHARES = "shares";
@@ -39,7 +38,7 @@ async function ofFleet(address: string): Promise<Credentials> {
 }
 
 async function ofDirectory(data: string): Promise<Credentials> {
-  await using storage = await openDirectory(data, await existingLayout(data));
+  await using storage = await openExisting(data);
   return { tokens: await readTokens(data), shares: sharesIn(await storage.readSecret(SHARES)) };
 }
 
@@ -55,7 +54,7 @@ export async function addCredentialsToFleet(address: string, { tokens, shares }:
 
 export async function addCredentialsToDirectory(data: string, { tokens, shares }: Credentials): Promise<void> {
   await makePrivateDirectory(data);
-  await using storage = await openDirectory(data, (await readLayout(data)) ?? PLAIN_LAYOUT);
+  await using storage = await openToWrite(data);
   // The token files of the source are not copied, and a start drops a token whose file has another.
   const withoutFiles = tokens.map((token) => ({ ...token, file: undefined }));
   await writeTokens(data, merged(withoutFiles, await readTokens(data)));

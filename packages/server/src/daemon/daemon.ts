@@ -3,7 +3,7 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import { type Node, createNode } from "@coppice/replication";
 import { libp2pTransport } from "@coppice/replication/libp2p";
 import type { Invite } from "@coppice/replication/admission";
-import { type Damage, type Domains, type GroupStorage, formatGroupId } from "@coppice/storage";
+import { type Damage, type Domains, formatGroupId } from "@coppice/storage";
 import { whenAborted } from "@coppice/storage/basics";
 import { BackupSchedule } from "./backups/schedule.ts";
 import type { BackupOptions } from "./backups/settings.ts";
@@ -26,15 +26,18 @@ import { type DaemonFeeds, loadFeeds } from "./feed-module.ts";
 import type { HttpOptions } from "./http-settings.ts";
 import {
   type Layout,
-  checkFormerHome,
   createStorage,
+  homeOf,
   isInDirectory,
-  movedStorages,
   nameOf,
   readLayout,
   targetsOf,
   writeLayout,
 } from "./layout.ts";
+import { checkOpened } from "./check-opened.ts";
+import { type LayoutChange, checkLayoutChange, layoutToRecord } from "./layout-change.ts";
+import type { Subject } from "./placement-errors.ts";
+import { detectLayout } from "./stored-layout.ts";
 import { availableTypes, checkDomainTypes } from "./types.ts";
 import { namingHolder, readTokenPath, removeEndpoint, tokenPath, writeEndpoint } from "./files.ts";
 import { keepPorts, withFormerPorts } from "./listen-ports.ts";
@@ -68,6 +71,8 @@ export interface DaemonOptions {
   readonly networkKeyFile: string | undefined;
   /** Where groups are stored. */
   readonly layout: Layout;
+  /** Whether to start although stored data is missing, or is not where `layout` says. */
+  readonly fresh: boolean;
   readonly domains: ReadonlyMap<string, DomainSettings>;
   /** The domains to replicate; undefined for all. */
   readonly interest: readonly string[] | undefined;
@@ -109,20 +114,18 @@ export async function runDaemon(options: DaemonOptions, log: Log, stop: AbortSig
   const feeds = await loadFeeds(options.feeds);
   const notices = new NoticeLog();
   const lost = new AbortController();
-  const storage = await openLayout(options, notices, log, (error) => lost.abort(error));
+  const { storage, change } = await prepareStorage(options, notices, log, (error) => lost.abort(error));
   const membership = await openMembership(options, log);
   const listen = await withFormerPorts(options.data, options.listen);
-  const node = await openNode(
-    { options: { ...options, listen }, access, feeds, types, storage, membership, notices },
-    log,
-    stop,
-  ).catch(async (error: unknown) => {
+  const environment = { options: { ...options, listen }, access, feeds, types, storage, membership, notices };
+  const node = await openNode(environment, log, stop).catch(async (error: unknown) => {
+    await storage.close().catch(() => undefined);
     throw await namingHolder(options.data, error);
   });
   try {
     await membership.keep();
     await feeds?.start(node);
-    await writeLayout(options.data, options.layout);
+    await writeLayout(options.data, layoutToRecord(change));
     // What is announced says nothing of the ports that the node has got.
     if (options.announce.length === 0) await keepPorts(options.data, options.listen, node.addresses());
     const { admission, interest, networkKey } = membership;
@@ -155,13 +158,14 @@ export async function runDaemon(options: DaemonOptions, log: Log, stop: AbortSig
   log("info", "stopped", "stopped");
 }
 
-/** The storage that the settings ask for; they are left in the directory for commands that run without the node. */
-async function openLayout(
-  { data, layout }: DaemonOptions,
+/** The storage that the settings ask for, closed. Throws `INVALID_OPTIONS` if the data is elsewhere. */
+async function prepareStorage(
+  options: DaemonOptions,
   notices: NoticeLog,
   log: Log,
   onLost: (error: Error) => void,
-): Promise<Domains> {
+): Promise<{ readonly storage: Domains; readonly change: LayoutChange }> {
+  const { data, layout } = options;
   const storage = await createStorage(data, layout, {
     onLost,
     onDamage: (damage) => logDamage(damage, notices, log),
@@ -169,15 +173,14 @@ async function openLayout(
       log("error", "save-failed", `a domain in memory was not saved, and the save will be retried: ${error.message}`),
   });
   await makePrivateDirectory(data);
-  const before = (await formerLayout(data, log)) ?? layout;
-  await checkFormerHome(data, before, layout, log);
-  for (const moved of movedStorages(data, before, layout)) {
-    const advice =
-      "If both lead to the same data, or you have moved it, no action is needed. Otherwise the data is still in the " +
-      'former storage: to copy it, start once with the former settings, stop, and run "coppice migrate"';
-    log("warn", "storage-moved", `${moved}. ${advice}`);
-  }
-  return storage;
+  const before = (await formerLayout(data, log)) ?? (await detectLayout(data, homeOf(data, layout)));
+  const change: LayoutChange = { data, before, now: layout, isFresh: freshness(options), log };
+  await checkLayoutChange(change);
+  return { storage, change };
+}
+
+function freshness({ fresh, domains }: DaemonOptions): (subject: Subject) => boolean {
+  return (subject) => fresh || (subject !== undefined && domains.get(subject)?.fresh === true);
 }
 
 /** The layout of the last start; undefined when there was none, or it cannot be read. */
@@ -201,7 +204,7 @@ interface NodeEnvironment {
   readonly access: DaemonAccess | undefined;
   readonly options: DaemonOptions;
   readonly types: readonly AnyCrdtType[];
-  readonly storage: GroupStorage;
+  readonly storage: Domains;
   readonly membership: Membership;
   readonly feeds: DaemonFeeds | undefined;
   readonly notices: NoticeLog;
@@ -226,6 +229,8 @@ async function openNode(
     ...(allow === undefined ? {} : { allow }),
     ...(networkKey === undefined ? {} : { networkKey }),
   });
+  await storage.open({ signal });
+  await checkOpened(options.data, options.layout, storage, freshness(options));
   return await createNode(
     {
       types,

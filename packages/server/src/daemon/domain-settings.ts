@@ -9,6 +9,8 @@ export interface DomainSettings {
   /** The type of groups that are created without one. */
   readonly type?: string;
   readonly storage?: string | StorageObject;
+  /** Whether it may start without its stored groups. */
+  readonly fresh?: boolean;
   readonly durability?: "snapshot" | "log" | "sync";
   readonly publish?: "after-commit" | "at-once";
   /** Seconds, false for off. */
@@ -33,6 +35,7 @@ export const DOMAIN_SETTINGS: ReadonlyMap<string, SettingSpec> = new Map<DomainS
   ["autoSave", { kind: "secondsOrOff" }],
   ["interest", { kind: "flag" }],
   ["roster", { kind: "members" }],
+  ["fresh", { kind: "flag" }],
 ]);
 
 /** One given setting of a domain. */

@@ -42,6 +42,7 @@ const REFUSED: { readonly [Name in SettingName]?: string } = {
   collectClientRows: "it collects no counter rows",
   soleMember: "its clients get the same guarantees without it",
   storage: ONE_STORAGE,
+  fresh: ONE_STORAGE,
   backupTo: OWN_BACKUPS,
   backupInterval: OWN_BACKUPS,
   backupKeep: OWN_BACKUPS,
@@ -50,6 +51,7 @@ const REFUSED: { readonly [Name in SettingName]?: string } = {
 
 const REFUSED_OF_DOMAINS: { readonly [Name in keyof DomainSettings]?: string } = {
   storage: ONE_STORAGE,
+  fresh: ONE_STORAGE,
   inMemory: ONE_STORAGE,
   autoSave: ONE_STORAGE,
   interest: "every server serves every group",

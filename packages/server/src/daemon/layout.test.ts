@@ -6,18 +6,14 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { DomainSettings } from "./domain-settings.ts";
 import { openStorage } from "@coppice/storage/registry";
-import {
-  type Layout,
-  checkFormerHome,
-  checkPlaces,
-  createStorage,
-  layoutOf,
-  movedStorages,
-  readLayout,
-  writeLayout,
-} from "./layout.ts";
+import { type Layout, createStorage, layoutOf, homeOf, isSameStorage, readLayout, writeLayout } from "./layout.ts";
+import { checkLayoutChange } from "./layout-change.ts";
 
 const DATA = "/data";
+
+function startFresh(before: Layout, now: Layout): Promise<void> {
+  return checkLayoutChange({ data: DATA, before, now, isFresh: () => true, log: () => {} });
+}
 
 function layout(domains: Record<string, DomainSettings>, storage?: string): Layout {
   return layoutOf(DATA, { domains: new Map(Object.entries(domains)), ...(storage === undefined ? {} : { storage }) });
@@ -55,19 +51,13 @@ test("a storage that there is not is told with its setting", async () => {
   expect(() => layout({ a: { storage: "{" } })).toThrow("domains.a.storage: storage options that are not valid JSON");
 });
 
-test("is found again, and what has moved is noticed", async () => {
+test("is found again", async () => {
   const directory = await mkdtemp(join(tmpdir(), "coppice-layout-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   expect(await readLayout(directory)).toBeUndefined();
   const before = layout({ a: { storage: "level:/a" }, b: { inMemory: true, autoSave: false } }, "memory:");
   await writeLayout(directory, before);
   expect(await readLayout(directory)).toEqual(before);
-  expect(movedStorages(DATA, before, before)).toEqual([]);
-  const now = layout({ a: { storage: "level:/other" }, b: { inMemory: true } });
-  expect(movedStorages(DATA, before, now)).toEqual([
-    "the node's own data, including its identity, is stored in level:/data, at the last start in memory",
-    "domain a is stored in level:/other, at the last start in level:/a",
-  ]);
 });
 
 test.each([
@@ -87,7 +77,7 @@ test.each([
   ["postgres://ann@db/app", "postgres://ann@db/app?dbname=other", true],
   ["postgres://postgres.one:x@pooler/app", "postgres://postgres.two:x@pooler/app", true],
 ])("from %s to %s, the data has moved: %s", (before, now, hasMoved) => {
-  expect(movedStorages(DATA, layout({}, before), layout({}, now))).toHaveLength(hasMoved ? 1 : 0);
+  expect(isSameStorage(homeOf(DATA, layout({}, before)), homeOf(DATA, layout({}, now)))).toBe(!hasMoved);
 });
 
 test("a data directory can be moved, also one of a version that wrote whole paths", async () => {
@@ -106,9 +96,6 @@ test("a data directory can be moved, also one of a version that wrote whole path
   await writeLayout(before, layoutIn(before));
   await rename(before, after);
   expect(await readLayout(after)).toEqual(layoutIn(after));
-  await expect(checkPlaces(after, layoutIn(after))).rejects.toThrow(
-    `far is stored in ${root}/far, which does not exist`,
-  );
 
   const storage = { scheme: "level", location: join(before, "domains", "own") };
   await writeFile(join(after, "storage.json"), JSON.stringify({ domains: { own: { storage, inMemory: true } } }));
@@ -121,13 +108,13 @@ test("a node that still runs with the storage of the last start keeps another on
   const home = `level:${join(directory, "home")}`;
   const [before, now] = [layout({}, home), layout({}, `lmdb:${join(directory, "other")}`)];
   await using running = await openStorage(home);
-  await expect(checkFormerHome(DATA, before, now)).rejects.toMatchObject({
+  await expect(startFresh(before, now)).rejects.toMatchObject({
     code: "LOCKED",
     message: `${DATA} is in use by a node that stores in ${home}: stop it first, or use another directory`,
   });
-  await checkFormerHome(DATA, before, before);
+  await startFresh(before, before);
   await running.close();
-  await checkFormerHome(DATA, before, now);
+  await startFresh(before, now);
 });
 
 test.for(["postgres://ann@HOST/app?connect_timeout=600&", "s3://bucket/a?endpoint=http://HOST&"])(
@@ -139,8 +126,6 @@ test.for(["postgres://ann@HOST/app?connect_timeout=600&", "s3://bucket/a?endpoin
     onTestFinished(() => void (server.close(), vi.unstubAllEnvs()));
     await once(server, "listening");
     const former = `${address.replace("HOST", `127.0.0.1:${(server.address() as AddressInfo).port}`)}timeoutMs=600000`;
-    const lines: string[] = [];
-    await checkFormerHome(DATA, layout({}, former), layout({}), (_level, _event, line) => void lines.push(line));
-    expect(lines).toEqual([expect.stringContaining("checking"), expect.stringContaining("cannot be opened")]);
+    await expect(startFresh(layout({}, former), layout({}, "memory:"))).resolves.toBeUndefined();
   },
 );

@@ -6,21 +6,18 @@
 import type { Damage, DomainOptions, Domains, StorageBackend } from "@coppice/storage";
 import { StorageError } from "@coppice/storage/basics";
 import { type StorageTarget, parseStorageTarget, resolveStorage } from "@coppice/storage/registry";
-import { readFile, rename, stat, writeFile } from "node:fs/promises";
+import { writePrivate } from "@coppice/storage/private-file";
+import { readFile, stat } from "node:fs/promises";
 import { isAbsolute, join, relative, resolve, sep } from "node:path";
 import { ServerError } from "../error.ts";
 import type { DomainSettings } from "./domain-settings.ts";
-import type { Log } from "./log.ts";
 import type { StorageObject } from "./setting-kinds.ts";
 import { sharedIdentity } from "./storage-identity.ts";
 
 const FILE = "storage.json";
-const PRIVATE = 0o600;
 /** Their location is a path, which must mean the same from every working directory. */
 const PATH_SCHEMES: ReadonlySet<string> = new Set(["level", "lmdb", "sqlite"]);
 const SHARED_SCHEMES: ReadonlySet<string> = new Set(["postgres", "postgresql", "s3"]);
-/** The server at a former address is often gone, and must not delay the start for long. */
-const FORMER_TIMEOUT_MS = 3000;
 
 /** How one domain is stored. */
 export interface DomainPlace {
@@ -63,6 +60,11 @@ export function layoutOf(
 /** Where domains without a place of their own are stored, and what the node keeps about itself. */
 export function homeOf(data: string, { storage }: Layout): StorageTarget {
   return storage ?? { scheme: "level", location: resolve(data) };
+}
+
+/** Where a domain is stored, or without one the node itself. */
+export function storageOf(data: string, layout: Layout, domain: string | undefined): StorageTarget {
+  return (domain === undefined ? undefined : layout.domains.get(domain)?.storage) ?? homeOf(data, layout);
 }
 
 /** A domain that is kept in memory cannot share the storage of others: it saves all of it at once. */
@@ -128,6 +130,14 @@ function keyOf(target: StorageTarget): string {
 
 export function isInDirectory({ scheme }: StorageTarget): boolean {
   return PATH_SCHEMES.has(scheme);
+}
+
+export function isShared({ scheme }: StorageTarget): boolean {
+  return SHARED_SCHEMES.has(scheme);
+}
+
+export function isVolatile({ scheme }: StorageTarget): boolean {
+  return scheme === "memory";
 }
 
 /** Whether two targets lead to the same data. Options that only tune an engine, and passwords, do not count. */
@@ -244,77 +254,18 @@ async function isThere({ location = "" }: StorageTarget): Promise<boolean> {
   return (await stat(location).catch(() => undefined)) !== undefined;
 }
 
-/** Throws `INVALID_OPTIONS` when a directory or file of the layout is missing: opening it would make an empty one. */
-export async function checkPlaces(data: string, layout: Layout): Promise<void> {
-  const places = [...layout.domains].map(([name, { storage }]) => ({ what: `the domain ${name}`, storage }));
-  for (const { what, storage } of [{ what: "the node", storage: homeOf(data, layout) }, ...places]) {
-    const { scheme, location = "" } = storage;
-    if (!PATH_SCHEMES.has(scheme) || (await isThere({ scheme, location }))) continue;
-    const advice = "put it back, or start the node once with the storage that it is to have";
-    throw new ServerError("INVALID_OPTIONS", `${what} is stored in ${location}, which does not exist: ${advice}`);
-  }
-}
-
-/** Written whole or not at all. */
+/** Written whole or not at all, and durably. */
 export async function writeLayout(data: string, layout: Layout): Promise<void> {
   const storage = layout.storage === undefined ? undefined : portableTarget(data, layout.storage);
   const domains = [...layout.domains].map(([name, place]) => [
     name,
     { ...place, storage: portableTarget(data, place.storage) },
   ]);
-  const path = join(data, FILE);
-  const draft = `${path}.${process.pid}`;
   const text = JSON.stringify({ storage, domains: Object.fromEntries(domains) }, undefined, 2);
-  await writeFile(draft, `${text}\n`, { mode: PRIVATE });
-  await rename(draft, path);
-}
-
-/** What is stored elsewhere than at the last start, in words: groups stored there before are not seen any more. */
-export function movedStorages(data: string, before: Layout, now: Layout): readonly string[] {
-  const place = (layout: Layout, name: string): StorageTarget => {
-    return layout.domains.get(name)?.storage ?? homeOf(data, layout);
-  };
-  const tell = (what: string, from: StorageTarget, to: StorageTarget): string[] => {
-    if (isSameStorage(from, to)) return [];
-    const former = nameOf(from) === nameOf(to) ? `${nameOf(from)} at another address` : nameOf(from);
-    return [`${what} is stored in ${nameOf(to)}, at the last start in ${former}`];
-  };
-  const names = new Set([...before.domains.keys(), ...now.domains.keys()]);
-  return [
-    ...tell("the node's own data, including its identity,", homeOf(data, before), homeOf(data, now)),
-    ...[...names].flatMap((name) => tell(`domain ${name}`, place(before, name), place(now, name))),
-  ];
+  await writePrivate(join(data, FILE), `${text}\n`);
 }
 
 /** Other schemes than ours may have credentials in what follows. */
 export function nameOf({ scheme, location = "" }: StorageTarget): string {
   return PATH_SCHEMES.has(scheme) ? `${scheme}:${location}` : scheme;
-}
-
-/**
- * Throws `LOCKED` when a node still runs with the storage of the last start: where that is another than now, its lock does
- * not keep a second node out of the data directory.
- */
-export async function checkFormerHome(data: string, before: Layout, now: Layout, log?: Log): Promise<void> {
-  const former = homeOf(data, before);
-  if (isSameStorage(former, homeOf(data, now))) return;
-  const isShared = SHARED_SCHEMES.has(former.scheme);
-  if (isShared) log?.("info", "former-storage", `checking that no node still uses the former ${former.scheme} address`);
-  // `connect_timeout` would override `timeoutMs`.
-  const { connect_timeout: _, ...rest } = former;
-  const target = isShared ? { ...rest, timeoutMs: FORMER_TIMEOUT_MS } : former;
-  const backend = await resolveStorage(target).catch(() => undefined);
-  try {
-    await backend?.open();
-  } catch (error) {
-    if (!(error instanceof StorageError && error.code === "LOCKED")) {
-      if (isShared) log?.("info", "former-storage", "the former address cannot be opened; continuing with the new one");
-      return;
-    }
-    const advice = "stop it first, or use another directory";
-    const message = `${data} is in use by a node that stores in ${nameOf(former)}: ${advice}`;
-    throw new StorageError("LOCKED", message, { cause: error });
-  } finally {
-    await backend?.close();
-  }
 }

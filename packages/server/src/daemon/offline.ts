@@ -19,22 +19,28 @@ import {
 } from "@coppice/storage";
 import { openStorage } from "@coppice/storage/registry";
 import { digestOf } from "@coppice/replication";
-import { stat } from "node:fs/promises";
-import { join } from "node:path";
+import { resolve } from "node:path";
 import { ServerError } from "../error.ts";
 import type { GroupBody } from "../http/api.ts";
+import { checkOpened } from "./check-opened.ts";
+import { isAbsent, otherEngineAt, storagesIn } from "./engine-files.ts";
 import { namingHolder } from "./files.ts";
 import {
   type Layout,
   PLAIN_LAYOUT,
   backendsOf,
-  checkPlaces,
   createStorage,
   homeOf,
   isInDirectory,
   layoutOf,
+  isVolatile,
+  nameOf,
   readLayout,
+  storageOf,
+  targetsOf,
 } from "./layout.ts";
+import { missingStorage, otherEngine } from "./placement-errors.ts";
+import { UNKNOWN_SCHEME, storedLayout } from "./stored-layout.ts";
 
 interface StorageOption {
   /** The URI of one storage, to be used instead of those of the data directory. */
@@ -56,6 +62,8 @@ interface ImportDirectoryOptions extends TransferOptions {
   readonly renew?: boolean;
   /** See `ImportOptions.emptyNewer`. */
   readonly emptyNewer?: boolean;
+  /** Create the storages of the directory that are missing, instead of refusing. */
+  readonly fresh?: boolean | undefined;
 }
 
 interface CheckDirectoryOptions extends StorageOption {
@@ -77,7 +85,7 @@ export interface StoredReport {
 
 /** Lists what is stored, and reads no states. */
 export async function listDirectory(data: string): Promise<StoredReport> {
-  const storage = await openDirectory(data, await existingLayout(data));
+  const storage = await openExisting(data);
   try {
     const domains = new Map<string, number>();
     const degraded: string[] = [];
@@ -111,7 +119,7 @@ export async function listDirectory(data: string): Promise<StoredReport> {
 
 /** The groups as a start would find them, by id, without their states; fails with `LOCKED` while a node runs. */
 export async function* groupsIn(data: string, prefix?: GroupId): AsyncGenerator<GroupBody> {
-  const storage = await openDirectory(data, await existingLayout(data));
+  const storage = await openExisting(data);
   try {
     const selection = prefix === undefined ? {} : { prefix };
     for await (const rows of storage.listGroups({ ...selection, journalled: true })) {
@@ -190,7 +198,7 @@ export async function* exportDirectory(
   data: string,
   { storage: uri, ...options }: TransferOptions & { readonly history?: boolean } = {},
 ): AsyncGenerator<Uint8Array> {
-  const storage = await openDirectory(data, await existingLayout(data, uri));
+  const storage = await openExisting(data, uri);
   try {
     yield* exportGroups(storage, options);
   } finally {
@@ -202,10 +210,10 @@ export async function* exportDirectory(
 export async function importDirectory(
   data: string,
   chunks: AsyncIterable<Uint8Array>,
-  { storage: uri, ...options }: ImportDirectoryOptions = {},
+  { storage: uri, fresh = false, ...options }: ImportDirectoryOptions = {},
 ): Promise<ImportReport> {
-  const layout = uri === undefined ? await readLayout(data) : layoutOf(data, { storage: uri, domains: new Map() });
-  const storage = await openDirectory(data, layout ?? PLAIN_LAYOUT);
+  const storage =
+    uri === undefined ? await openToWrite(data, fresh) : await openDirectory(data, await layoutOfUri(data, uri));
   try {
     const { overwrite = false, renew = false, ...rest } = options;
     const replacing = overwrite ? { overwrite: { digest: digestOf } } : {};
@@ -270,6 +278,38 @@ async function useOne<R>(
   }
 }
 
+/** Opens all that a directory has stored, or one storage by its URI. Throws `INVALID_OPTIONS` if a part is missing. */
+export async function openExisting(data: string, uri?: string): Promise<Domains> {
+  const layout = await existingLayout(data, uri);
+  return uri === undefined ? await openChecked(data, layout, false) : await openDirectory(data, layout);
+}
+
+/** Opens a directory that may be new. With `isFresh`, its missing storages are created. */
+export async function openToWrite(data: string, isFresh: boolean = false): Promise<Domains> {
+  const layout = await storedLayout(data);
+  if (layout === undefined) return await openDirectory(data, PLAIN_LAYOUT);
+  if (targetsOf(data, layout).every(isVolatile)) {
+    throw new ServerError(
+      "INVALID_OPTIONS",
+      `the node of ${data} stores in memory, where nothing would be kept: name a new directory`,
+    );
+  }
+  if (!isFresh) await checkPlaces(data, layout);
+  return await openChecked(data, layout, isFresh);
+}
+
+async function openChecked(data: string, layout: Layout, isFresh: boolean): Promise<Domains> {
+  const storage = await openDirectory(data, layout);
+  try {
+    await checkOpened(data, layout, storage, () => isFresh);
+    if (isFresh) await storage.placement.record(layout.domains.keys());
+    return storage;
+  } catch (error) {
+    await storage.close();
+    throw error;
+  }
+}
+
 export async function openDirectory(data: string, layout: Layout): Promise<Domains> {
   const storage = await createStorage(data, layout);
   await open(data, storage);
@@ -287,28 +327,45 @@ async function open(data: string, storage: { open(): Promise<void> }): Promise<v
 /** Whether a node ever ran on a directory. Its database may be gone, and still be known by the inventory beside it. */
 export async function isDataDirectory(data: string): Promise<boolean> {
   if ((await readLayout(data)) !== undefined) return true;
-  const found = ["db", "groups"].map((name) => stat(join(data, name)).catch(() => undefined));
-  return (await Promise.all(found)).some((entry) => entry !== undefined);
+  return (await storagesIn(resolve(data))).length > 0 || !(await isAbsent(homeOf(data, PLAIN_LAYOUT)));
 }
 
 /** The layout of a data directory. Throws `INVALID_OPTIONS` where no node ever ran, or a storage is missing. */
 export async function existingLayout(data: string, storage?: string): Promise<Layout> {
   if (storage !== undefined) return await namedLayout(data, storage);
-  const layout = await readLayout(data);
-  if (layout !== undefined) {
-    await checkPlaces(data, layout);
-    return layout;
+  const layout = await storedLayout(data);
+  if (layout === undefined) throw new ServerError("INVALID_OPTIONS", `${data} is not the data directory of a node`);
+  await checkPlaces(data, layout);
+  return layout;
+}
+
+/** Throws `INVALID_OPTIONS` when a storage of the layout is missing: opening it would make an empty one. */
+async function checkPlaces(data: string, layout: Layout): Promise<void> {
+  for (const subject of [undefined, ...layout.domains.keys()]) {
+    const target = storageOf(data, layout, subject);
+    if (await isAbsent(target)) throw missingStorage(subject, nameOf(target));
+    if (target.scheme !== UNKNOWN_SCHEME) continue;
+    const remedy = `run the command for each storage, beginning with --storage ${nameOf(homeOf(data, layout))}`;
+    throw new ServerError(
+      "INVALID_OPTIONS",
+      `the domain ${subject} is stored in ${target.location}, whose options only its program has: ${remedy}`,
+    );
   }
-  if (!(await isDataDirectory(data)))
-    throw new ServerError("INVALID_OPTIONS", `${data} is not the data directory of a node`);
-  return PLAIN_LAYOUT;
+}
+
+async function layoutOfUri(data: string, storage: string): Promise<Layout> {
+  const layout = layoutOf(data, { storage, domains: new Map() });
+  const other = await otherEngineAt(homeOf(data, layout));
+  if (other !== undefined) throw otherEngine(homeOf(data, layout), other);
+  return layout;
 }
 
 /** One storage by its URI. A mistyped schema or prefix must not pass for a sound storage, or give an empty backup. */
 async function namedLayout(data: string, storage: string): Promise<Layout> {
-  const layout = layoutOf(data, { storage, domains: new Map() });
-  await checkPlaces(data, layout);
+  const layout = await layoutOfUri(data, storage);
   const home = homeOf(data, layout);
+  if (await isAbsent(home))
+    throw new ServerError("INVALID_OPTIONS", `${nameOf(home)} does not exist: correct the path, or mount its volume`);
   if (isInDirectory(home)) return layout;
   await using backend = await openStorage(home);
   for await (const _ of backend.scan({ limit: 1, values: false })) return layout;

@@ -60,6 +60,7 @@ export interface Settings extends AccessSettings, BackupSettings, HttpSettings {
   readonly interest?: readonly string[];
   readonly domains: ReadonlyMap<string, DomainSettings>;
   readonly storage?: string | StorageObject;
+  readonly fresh: boolean;
   readonly durability: "snapshot" | "log" | "sync";
   /** Seconds, false for off. */
   readonly snapshotInterval: number | false;
@@ -169,6 +170,13 @@ export const SETTINGS: readonly Setting[] = [
     kind: "storage",
     option: "--storage <uri>",
     description: "where groups are stored, such as level:/var/data; default: in the data directory",
+  },
+  {
+    name: "fresh",
+    kind: "flag",
+    option: "--fresh",
+    description: "start although stored data is missing, or is not where the settings say; deletes nothing",
+    fallback: false,
   },
   {
     name: "interest",

@@ -9,9 +9,10 @@ import { createNode } from "@coppice/replication";
 import { openStorage } from "@coppice/storage/registry";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type Layout, PLAIN_LAYOUT, createStorage, layoutOf, writeLayout } from "../daemon/layout.ts";
-import { checkDirectory } from "../daemon/offline.ts";
+import { checkDirectory, openExisting } from "../daemon/offline.ts";
 import { createKeyRing } from "../sealed/index.ts";
-import { SECRETS, migrate } from "./migrate.ts";
+import { migrate } from "./migrate.ts";
+import { SECRETS } from "./secrets.ts";
 import { afterMoves, readMoves } from "./moves.ts";
 
 const { signal } = new AbortController();
@@ -141,4 +142,63 @@ test("refuses what would lose something", async () => {
   expect(await visit(other)).toEqual({ ...neighbour, starts: 2 });
   await using _running = await openStorage(data);
   await expect(migrate(data, { to: `lmdb:${data}/new`, signal })).rejects.toMatchObject({ code: "LOCKED" });
+});
+
+test.each(["stats", ""])(
+  "the domain %j leaves the node's storage, moves on, and returns",
+  { tags: "deep" },
+  async (domain) => {
+    const data = await directory();
+    const first = await visit(data);
+    const steps = [
+      { domain, to: `lmdb:${data}/one` },
+      { to: `level:${data}/home` },
+      { domain, to: `level:${data}/two` },
+      { domain, to: `level:${data}/home` },
+    ];
+    for (const [index, step] of steps.entries()) {
+      await migrate(data, { ...step, signal });
+      expect(await visit(data)).toEqual({ ...first, starts: index + 2 });
+      expect(await checkDirectory(data)).toMatchObject({ groups: 1, damaged: 0 });
+    }
+  },
+);
+
+test.each(["sync", "writeSecret"] as const)(
+  "a domain's move that fails at %s can be repeated",
+  { tags: "deep" },
+  async (method) => {
+    const data = await directory();
+    await visit(data);
+    const options = { to: `lmdb:${data}/new`, domain: "stats", signal };
+    const half = await openStorage(options.to);
+    await half.close();
+    const failing = vi.spyOn(Object.getPrototypeOf(half) as typeof half, method).mockRejectedValue(new Error("cut"));
+    await expect(migrate(data, options)).rejects.toThrow("cut");
+    failing.mockRestore();
+    expect(await visit(data)).toMatchObject({ starts: 2 });
+    await migrate(data, options);
+    expect(await visit(data)).toMatchObject({ starts: 3 });
+    expect(await checkDirectory(data)).toMatchObject({ groups: 1, damaged: 0 });
+  },
+);
+
+test("a domain takes its journals, notes and receipts along, and nothing of a domain with a longer name", async () => {
+  const data = await directory();
+  await visit(data);
+  const [id, bytes] = [["stats", "starts"], Uint8Array.of(7)];
+  const before = await openExisting(data);
+  const notes = [id, ["stats2", "a"]].map((group) => ({ id: group, name: "z", bytes }));
+  await before.commit({ notes, receipts: [{ id, name: "key", body: bytes }] });
+  const { records } = (await before.history(id)) ?? {};
+  await before.close();
+  await migrate(data, { to: `level:${data}/new`, domain: "stats", signal });
+  await using after = await openExisting(data);
+  expect((await after.history(id))?.records).toEqual(records);
+  expect(await after.readReceipt(id, "key")).toEqual(bytes);
+  const found: unknown[] = [];
+  for await (const page of after.listNotes({ prefix: "z" })) found.push(...page);
+  expect(found).toEqual(notes.toReversed());
+  // Releases read only this list, and would move the whole node.
+  expect(JSON.parse(readFileSync(join(data, "migrations.json"), "utf8"))).toMatchObject({ moves: [] });
 });

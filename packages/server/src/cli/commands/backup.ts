@@ -9,7 +9,15 @@ import { interruptible } from "../interrupt.ts";
 import { counted, tally } from "../../amounts.ts";
 import { type Streams, table } from "../output.ts";
 import { type Progress, withProgress } from "../progress.ts";
-import { EMPTY_NEWER_HELP, type OfflineOptions, RENEW_HELP, offline, withStorage, withWarnings } from "./storage.ts";
+import {
+  EMPTY_NEWER_HELP,
+  FRESH_HELP,
+  type OfflineOptions,
+  RENEW_HELP,
+  offline,
+  withStorage,
+  withWarnings,
+} from "./storage.ts";
 import { jsonLine } from "../../printable.ts";
 import { parseGroupPrefix } from "../../group-prefix.ts";
 
@@ -19,6 +27,7 @@ interface RestoreOptions extends OfflineOptions {
   readonly dryRun?: true;
   readonly overwrite?: true;
   readonly renew?: true;
+  readonly fresh?: true;
   readonly emptyNewer?: true;
   readonly skipExisting?: true;
   readonly skipUnreachable?: true;
@@ -78,6 +87,7 @@ function restoreCommand(program: Command, { streams }: CliContext): void {
     .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupPrefix)
     .option("--overwrite", "replace groups that exist with other content")
     .option("--skip-existing", "skip such groups")
+    .option("--fresh", FRESH_HELP)
     .option("--renew", `${RENEW_HELP}; --at implies it`)
     .addOption(new Option("--empty-newer", EMPTY_NEWER_HELP).conflicts("skipUnreachable"))
     .option("--skip-unreachable", "skip groups whose journal does not go back that far")
@@ -135,7 +145,7 @@ async function restore({ streams, file, options, progress, size, signal }: Resto
   const renew = at !== undefined || options.renew === true;
   const settings = { ...selection, overwrite, storage: options.storage, renew, emptyNewer, skipExisting, signal };
   const report = await withWarnings(streams, (onProgress) =>
-    importDirectory(data, chunks, { ...settings, onProgress }),
+    importDirectory(data, chunks, { ...settings, fresh: options.fresh, onProgress }),
   );
   if (report.groups === 0 && options.prefix !== undefined)
     streams.err("warning: no group was restored. A prefix for the groups below an id ends with a slash.\n");

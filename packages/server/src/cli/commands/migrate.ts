@@ -10,13 +10,14 @@ import { type OfflineOptions, offline } from "./storage.ts";
 export function migrateCommand(program: Command, { streams }: CliContext): void {
   const command = program
     .command("migrate")
-    .summary("move a stopped node to another storage engine")
+    .summary("move a stopped node or one domain to another storage")
     .description(
       "Copies all data of a stopped node, with its identity, into an empty storage, and verifies the copy. The " +
-        "next start uses the new storage, and the old one is kept. The command can be interrupted and run again.",
+        "next start uses the new storage, and the old one is kept. A domain that leaves or joins a shared storage is " +
+        "removed from its old one. The command can be interrupted and run again.",
     )
     .requiredOption("--to <uri>", "the new storage, as for --storage")
-    .option("--domain <name>", "move this domain's own storage instead of the node's")
+    .option("--domain <name>", "move this domain, also out of or back into the node's storage")
     .addHelpText("after", "\nExample:\n  $ coppice migrate --to lmdb:/var/data --data ./a");
   offline(command).action(async (options: OfflineOptions & { readonly to: string; readonly domain?: string }) => {
     const { migrate } = await import("../../migration/migrate.ts");
@@ -28,7 +29,7 @@ export function migrateCommand(program: Command, { streams }: CliContext): void 
     );
     const text =
       `${counted(report.records, "record")}, ${formatBytes(report.bytes)}: copied and compared\n` +
-      `the node now uses ${printable(report.to)} instead of ${printable(report.from)}\n`;
+      `${domain === undefined ? "the node" : `the domain ${printable(domain)}`} now uses ${printable(report.to)} instead of ${printable(report.from)}\n`;
     streams.out(json === true ? jsonLine(report) : text);
   });
 }

@@ -86,7 +86,10 @@ export async function prepare(resolved: readonly Resolved[]): Promise<(log: Log,
   }
   if (settings.fleetWait) throw invalidOptions("--fleet-wait needs --fleet");
   const options = await daemonOptions(settings);
-  return async (log, stop) => await (await import("../../daemon/daemon.ts")).runDaemon(options, log, stop);
+  return async (log, stop) => {
+    await (await import("../../migration/place-restored.ts")).placeRestored(options, log, stop);
+    await (await import("../../daemon/daemon.ts")).runDaemon(options, log, stop);
+  };
 }
 
 function adminToken(): string | undefined {
@@ -143,6 +146,7 @@ export async function daemonOptions(settings: Settings): Promise<DaemonOptions> 
     networkKeyFile: settings.networkKeyFile,
     invite: settings.join === undefined ? undefined : parseInvite(settings.join),
     layout: afterMoves(data, layoutOf(data, settings), await readMoves(data)),
+    fresh: settings.fresh,
     domains: settings.domains,
     interest: interestOf(settings),
     collectClientRows: settings.collectClientRows,

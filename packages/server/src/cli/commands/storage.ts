@@ -28,12 +28,14 @@ interface ImportOptions extends CheckOptions {
   readonly prefix?: string;
   readonly overwrite?: true;
   readonly renew?: true;
+  readonly fresh?: true;
   readonly emptyNewer?: true;
   readonly skipExisting?: true;
 }
 
 export const EMPTY_NEWER_HELP =
   "empty the groups with the prefix that were created later, such as a table's partitions";
+export const FRESH_HELP = "create the storages of the data directory that are missing, as after the loss of a volume";
 export const RENEW_HELP = "start a new epoch for every group, so that peers and clients replace their copies";
 
 export function storageCommands(program: Command, context: CliContext): void {
@@ -150,6 +152,7 @@ function importCommand(program: Command, { streams }: CliContext): void {
     .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupPrefix)
     .option("--overwrite", "replace groups that exist with other content, here and on peers")
     .option("--skip-existing", "skip such groups")
+    .option("--fresh", FRESH_HELP)
     .option("--renew", RENEW_HELP)
     .option("--empty-newer", EMPTY_NEWER_HELP)
     .option("--credentials-from <source>", "also copy the tokens and sharing links of this data directory or fleet")
@@ -200,7 +203,7 @@ function warnOfEpochs(streams: Streams, { aheadOfClock }: ImportReport): void {
 
 async function importFile(
   file: string,
-  { data, storage, fleet, prefix, overwrite, renew, emptyNewer, skipExisting }: ImportOptions,
+  { data, storage, fleet, prefix, overwrite, renew, emptyNewer, skipExisting, fresh }: ImportOptions,
   onProgress: (progress: TransferProgress) => void,
   signal: AbortSignal,
 ): Promise<ImportReport> {
@@ -216,7 +219,7 @@ async function importFile(
   };
   const source = (): AsyncIterable<Uint8Array> => (file === STANDARD ? process.stdin : createReadStream(file));
   return fleet === undefined
-    ? await (await import("../../daemon/offline.ts")).importDirectory(data, source(), { ...options, storage })
+    ? await (await import("../../daemon/offline.ts")).importDirectory(data, source(), { ...options, storage, fresh })
     : await (await import("../../daemon/fleet-transfer.ts")).importFleet(fleet, source(), options);
 }
 

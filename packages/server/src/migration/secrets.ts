@@ -1,0 +1,32 @@
+// The secrets that move with a node.
+import { USAGE_SECRETS, ringSecrets } from "@coppice/replication/internal";
+import { PLACED_SECRET, type StorageBackend } from "@coppice/storage";
+
+/** What a node keeps beside keys and logs. Backends cannot list their secrets. */
+export const SECRETS: readonly string[] = [
+  "first-copy",
+  "former-states",
+  "identity",
+  "known-members",
+  "levels",
+  "lineage",
+  "outbox",
+  "pairing",
+  "pins",
+  "rings",
+  "shares",
+  ...USAGE_SECRETS,
+];
+
+export async function copySecrets(source: StorageBackend, destination: StorageBackend): Promise<void> {
+  for (const name of [...SECRETS, PLACED_SECRET, ...(await ringSecrets(source))]) {
+    const secret = await source.readSecret(name);
+    if (secret !== undefined) await destination.writeSecret(name, secret);
+  }
+}
+
+/** Whether `destination` has an identity, and it is not that of `source`. */
+export async function isOfAnotherNode(source: StorageBackend, destination: StorageBackend): Promise<boolean> {
+  const [ours, theirs] = await Promise.all([source.readSecret("identity"), destination.readSecret("identity")]);
+  return theirs !== undefined && (ours === undefined || Buffer.compare(ours, theirs) !== 0);
+}
