@@ -12,6 +12,7 @@ import { parseCLI } from "vitest/node";
 import { runChecks, root } from "./checks.mjs";
 import { countResults, slowestFiles } from "./count-results.mjs";
 import { idleNames, namesDeepFiles, testFiles } from "./named-tests.mjs";
+import { bundleCommand } from "./test-bundle.mjs";
 
 const forVitest = process.argv.slice(2).filter((argument) => argument !== "--deep" && argument !== "--full");
 const names = parseCLI(["vitest", "run", ...forVitest]).filter;
@@ -24,6 +25,8 @@ console.log("Checks");
 const checks = await runChecks(names.length > 0 ? "types" : undefined);
 
 console.log("\nTests");
+// A quick run starts too few processes to repay the bundling, and a build with errors may not bundle.
+const command = depth === "quick" || checks.failed.length > 0 ? undefined : await bundleCommand(root);
 const folder = mkdtempSync(join(tmpdir(), "coppice-test-"));
 let tests;
 try {
@@ -32,7 +35,7 @@ try {
   const vitest = join(root, "node_modules", "vitest", "vitest.mjs");
   const { status } = spawnSync(process.execPath, [vitest, ...args], {
     cwd: root,
-    env: { ...process.env, COPPICE_TEST_DEPTH: depth },
+    env: { ...process.env, COPPICE_TEST_DEPTH: depth, TEST_BUNDLED_COMMAND: command },
     stdio: ["ignore", "inherit", "inherit"],
   });
   const results = existsSync(report) ? JSON.parse(readFileSync(report, "utf8")) : undefined;

@@ -7,8 +7,13 @@ import { onTestFinished } from "vitest";
 
 const manifestPath = createRequire(import.meta.url).resolve("coppice/package.json");
 
-/** The built command, as npm links it. */
-export const COMMAND: string = join(dirname(manifestPath), "dist", "cli", "main.js");
+const UNBUNDLED = join(dirname(manifestPath), "dist", "cli", "main.js");
+
+/** The script of the command: bundled if `npm test` has done that for this run. */
+export const COMMAND: string = process.env["TEST_BUNDLED_COMMAND"] ?? UNBUNDLED;
+
+/** The modules of these flags import `coppice` from `dist`, so a bundled daemon would have each class twice. */
+const MODULE_FLAG = /^--(views|feeds|access-checks)\b/;
 
 export interface Result {
   readonly status: number | null;
@@ -131,7 +136,8 @@ export async function until(isRight: () => Promise<boolean>, timeoutMs = 60_000)
 
 function start(args: readonly string[], env: NodeJS.ProcessEnv = {}): ChildProcess {
   const { COPPICE_DATA: _data, COPPICE_URL: _url, COPPICE_TOKEN: _token, ...inherited } = process.env;
-  return spawn(process.execPath, [COMMAND, ...args], {
+  const command = args.some((arg) => MODULE_FLAG.test(arg)) ? UNBUNDLED : COMMAND;
+  return spawn(process.execPath, [command, ...args], {
     env: { ...inherited, ...env },
     stdio: ["ignore", "pipe", "pipe"],
   });

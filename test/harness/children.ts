@@ -1,8 +1,9 @@
 import { type ChildProcess, execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 
-/** The script of the command `coppice`, as built. */
-export const COPPICE: string = fileURLToPath(new URL("cli/main.js", import.meta.resolve("coppice")));
+/** The script of the command `coppice`: bundled if `npm test` has done that for this run. */
+export const COPPICE: string =
+  process.env["TEST_BUNDLED_COMMAND"] ?? fileURLToPath(new URL("cli/main.js", import.meta.resolve("coppice")));
 
 const children = new Set<ChildProcess>();
 process.on("exit", () => children.forEach((child) => child.kill("SIGKILL")));
