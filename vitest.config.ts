@@ -11,7 +11,7 @@ const isQuick = depth === "quick";
 const isFull = depth === "full";
 
 // After a build, a test gets the packages that it imports by name from `dist`, which Node.js loads much faster than vitest loads
-// sources. Otherwise it gets their sources, so a stale build is never what gets tested. Processes that tests start always run `dist`.
+// sources. Otherwise it gets their sources, so a stale build is never what gets tested. Processes that tests start always run a build.
 const DIST = /\/packages\/[^/]+\/dist\//;
 
 /** Leads a source file's imports such as `#platform` to sources, or its package would be loaded twice. */
@@ -83,7 +83,7 @@ const UNBUNDLED = ["packages/storage/src/backends/s3/settings.test.ts"];
 /** Tests of real processes, browsers and databases. A deep run starts them last, so that they do not compete with the simulations. */
 const REAL = [
   "test/{browser,checkers,compatibility,daemon,feeds,fleet,newest-libp2p,package,processes,soak,torture}/*.test.ts",
-  "test/{docs,users}/*.deep.test.ts",
+  "test/{docs,runbook,users}/*.deep.test.ts",
   "test/client-writes/fleet*.test.ts",
   "examples/**/*.deep.test.ts",
   "packages/**/postgres/*.deep.test.ts",
@@ -98,6 +98,7 @@ const LONGEST = [
   "test/simulation/simulation.test.ts",
   "packages/storage/src/backends/s3/s3.test.ts",
   "test/compatibility/compatibility.test.ts",
+  "test/runbook/runbook.deep.test.ts",
 ];
 
 /** A quick run would load the files of long tests only to skip them. */

@@ -9,6 +9,7 @@ import { text } from "node:stream/consumers";
 import { onTestFinished } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { COMMAND, type LogLine } from "../daemon/daemon.test-support.ts";
+import { IS_FULL } from "./depth.ts";
 
 export const ROOT: string = join(import.meta.dirname, "..", "..");
 
@@ -84,7 +85,7 @@ export async function shell(
     await writeFile(join(bin, "coppice"), `#!/bin/sh\nexec "${process.execPath}" "${COMMAND}" "$@"\n`, { mode: 0o755 });
   }
   const env = { ...variables, PATH: bin + delimiter + process.env["PATH"] };
-  const child = spawn("/bin/sh", ["-ec", `exec 2>&1\n${script}`], { cwd, env, timeout: 120_000 });
+  const child = spawn("/bin/sh", ["-ec", `exec 2>&1\n${script}`], { cwd, env, timeout: IS_FULL ? 600_000 : 120_000 });
   const [output] = await Promise.all([text(child.stdout), once(child, "close")]);
   return { status: child.exitCode, output };
 }
@@ -99,8 +100,8 @@ export interface Service {
 }
 
 /** `coppice start` with nothing but an environment, as supervisors run it. A line that is no JSON fails the test run. */
-export async function startService(env: Variables): Promise<Service> {
-  const child = spawn(process.execPath, [COMMAND, "start"], { env });
+export async function startService(env: Variables, args: readonly string[] = ["start"]): Promise<Service> {
+  const child = spawn(process.execPath, [COMMAND, ...args], { env });
   const closed = once(child, "close");
   const stop = async (signal: NodeJS.Signals): Promise<number | null> => {
     child.kill(signal);

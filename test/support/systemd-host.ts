@@ -25,10 +25,10 @@ export class SystemdHost {
     return text.replaceAll(/\/(var\/lib|etc)\/coppice/g, (path) => join(this.root, path));
   }
 
-  /** Writes `node.json`, with free loopback ports, and the environment file. */
-  async install(environment: Variables): Promise<void> {
+  /** Writes `node.json`, with free loopback ports and `more` settings, and the environment file. */
+  async install(environment: Variables, more: object = {}): Promise<void> {
     await mkdir(this.local("/etc/coppice"), { recursive: true });
-    const settings = packaged("node.json")
+    const settings = JSON.stringify({ ...(JSON.parse(packaged("node.json")) as object), ...more })
       .replace("0.0.0.0", "127.0.0.1")
       .replaceAll(/4001|7475/g, "0");
     await writeFile(this.local("/etc/coppice/node.json"), this.local(settings));

@@ -1,0 +1,92 @@
+// Performs each procedure of docs/operations/runbook.md under steady writes, and then compares all data with what was acknowledged.
+import { expect, onTestFailed, test } from "vitest";
+import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
+import { IS_FULL } from "../support/depth.ts";
+import { compare } from "./comparison.ts";
+import type { Endpoint } from "./endpoint.ts";
+import { Ledger } from "./ledger.ts";
+import { Machine } from "./machine.ts";
+import { PROCEDURES, type Procedure, type Scene } from "./procedures.ts";
+import { SECTIONS, Transcript } from "./transcript.ts";
+import { Writer } from "./writer.ts";
+
+const GROUPS = IS_FULL ? 15_000 : 300;
+const LIMIT = { timeout: IS_FULL ? 7_200_000 : 1_200_000 };
+const SELECTED = new RegExp(process.env["RUNBOOK_ONLY"] ?? "");
+const isLinux = process.platform === "linux";
+
+/** docs/internals/verification.md names their tests. */
+const WITHOUT_TRANSCRIPT = [
+  "A fleet cannot use its database",
+  "A fleet needs another primary",
+  "A fleet must return to an earlier time",
+  "A server of a fleet has stopped",
+  "Devices cannot use a relay",
+];
+
+interface Cluster extends Omit<Scene, "page"> {
+  readonly nodes: () => Endpoint[];
+}
+
+const nameOf = ({ section, variant }: Procedure): string => (variant ? `${section}: ${variant}` : section);
+
+/** Starts `oslo` and fills it. */
+async function startCluster(groups: number): Promise<Cluster> {
+  const oslo = new Machine("oslo", await temporaryDirectory());
+  const berlin = new Machine("berlin", await temporaryDirectory());
+  const nodes = (): Endpoint[] => [oslo, berlin].filter((one) => one.isRunning).map((one) => one.endpoint);
+  const ledger = new Ledger();
+  const writer = new Writer(ledger, nodes);
+  await Promise.all([oslo.install(), berlin.install()]);
+  await oslo.start();
+  await writer.createGroups(oslo.endpoint, groups);
+  await oslo.run("coppice add orders/count 42");
+  ledger.typed.set("orders/count", 42);
+  return { oslo, berlin, ledger, writer, nodes };
+}
+
+async function arrangeMembers({ oslo, berlin, ledger, nodes }: Cluster, { isAlone }: Procedure): Promise<void> {
+  if (isAlone && berlin.isRunning) {
+    await berlin.loseDisk();
+    await oslo.run("coppice members remove berlin");
+  } else if (!isAlone && !berlin.isRunning) {
+    await berlin.join(oslo, await berlin.makeCertificates());
+    await compare(nodes(), ledger);
+  }
+}
+
+test("each section with a transcript has a procedure", () => {
+  const titles = [...SECTIONS.keys()];
+  expect(titles.filter((title) => SECTIONS.get(title)?.length === 0)).toEqual(WITHOUT_TRANSCRIPT);
+  expect(new Set([...PROCEDURES.map(({ section }) => section), ...WITHOUT_TRANSCRIPT])).toEqual(new Set(titles));
+});
+
+test.runIf(isLinux)("the runbook leads out of every situation, and loses only what it says", LIMIT, async () => {
+  const procedures = PROCEDURES.filter((one) => SELECTED.test(nameOf(one)));
+  expect(procedures).not.toEqual([]);
+  const cluster = await startCluster(GROUPS);
+  const { oslo, berlin, ledger, writer, nodes } = cluster;
+  onTestFailed(() => console.log([oslo, berlin].flatMap((one) => one.lastWarnings()).join("\n")));
+  for (const procedure of procedures) {
+    console.log(`${new Date().toISOString()} ${nameOf(procedure)}`);
+    await arrangeMembers(cluster, procedure);
+    const page = new Transcript(procedure.section, { oslo, berlin });
+    const loss = await writer.during(async () => {
+      const stated = await procedure.perform?.({ ...cluster, page });
+      await page.typeRest();
+      return stated ?? {};
+    });
+    await compare(nodes(), ledger, loss);
+  }
+});
+
+test.runIf(isLinux)("the comparison fails if one domain has returned to an older copy", async () => {
+  const { oslo, ledger, writer, nodes } = await startCluster(10);
+  await compare(nodes(), ledger);
+  await oslo.run("cp -r /var/lib/coppice/archive older");
+  await writer.during(() => writer.progress());
+  await oslo.service.stop("SIGTERM");
+  await oslo.run("rm -r /var/lib/coppice/archive; mv older /var/lib/coppice/archive");
+  await oslo.start();
+  await expect(compare(nodes(), ledger)).rejects.toThrow(/^differences: \d+(\noslo: LOST .*"archive\/.*)+$/);
+});
