@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { appendFileSync, existsSync, readdirSync, statSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { unusedPort } from "./reverse-proxy.ts";
@@ -44,6 +44,30 @@ export async function startStandby({ asOwner }: PostgresServer, way: number): Pr
   const standby = serverAt(asOwner.cwd, data, port);
   await standby.start();
   return standby;
+}
+
+/** Returns a function that starts the backup as a new server, which recovers up to a time and then promotes itself. */
+export async function takeBaseBackup(primary: PostgresServer): Promise<(time: Date) => Promise<PostgresServer>> {
+  const { asOwner } = primary;
+  const port = await unusedPort();
+  const data = `${asOwner.cwd}/pg/backup${port}`;
+  // The primary's own log serves as the archive.
+  await primary.sql("ALTER SYSTEM SET wal_keep_size = '256MB'");
+  await primary.sql("SELECT pg_reload_conf()");
+  await run(`${bin}/pg_basebackup`, ["-D", data, "-d", postgresUrl(primary.port), "-N", "-c", "fast"], asOwner);
+  return async (time) => {
+    await primary.sql("SELECT pg_switch_wal()");
+    const settings = [
+      `restore_command = 'cp ${primary.data}/pg_wal/%f %p'`,
+      `recovery_target_time = '${time.toISOString().replace("T", " ").replace("Z", "+00")}'`,
+      "recovery_target_action = promote",
+    ];
+    appendFileSync(`${data}/postgresql.auto.conf`, `${settings.join("\n")}\n`);
+    await run("touch", [`${data}/recovery.signal`], asOwner);
+    const server = serverAt(asOwner.cwd, data, port);
+    await server.start();
+    return server;
+  };
 }
 
 export async function sqlAt(port: number, text: string): Promise<string> {
