@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";
 import { until } from "../harness/waiting.ts";
+import { LoopbackProxy } from "../support/loopback-proxy.ts";
 import { listGroups, untilEqual } from "./comparison.ts";
 import { HANG_MS, isDraining } from "./endpoint.ts";
 import type { Contents, Ledger, Loss, Write } from "./ledger.ts";
@@ -29,7 +30,9 @@ export interface Procedure {
 }
 
 /** Long enough for a drain that does not wait for its peer to report success. A correct one passes with any value. */
-const FROZEN_MS = 2000;
+const HELD_MS = 1000;
+/** Enough to join and link, but not for the groups. */
+const JOIN_BYTES = 6000;
 
 /** They run in this order on one cluster, so each meets the data that the earlier ones have left. */
 export const PROCEDURES: readonly Procedure[] = [
@@ -55,7 +58,14 @@ export const PROCEDURES: readonly Procedure[] = [
     variant: "manual backup",
     perform: (scene) => loseAll(scene, "backup /var/lib/coppice-backups/manual.coppice"),
   },
-  { section: "Replacing a running member", isAlone: true, perform: replaceMember },
+  { section: "Replacing a running member", variant: "busy", isAlone: true, perform: replaceMember },
+  // Without new writes, nothing but the drain's own questions tells the old member that the new one is behind.
+  {
+    section: "Replacing a running member",
+    variant: "idle",
+    isAlone: true,
+    perform: (scene) => scene.writer.avoiding("oslo", () => replaceMember(scene)),
+  },
 ];
 
 /** The writes that `node` has got until now, and that no peer has confirmed. */
@@ -163,16 +173,25 @@ async function loseAll({ oslo, berlin, writer }: Scene, backup: string): Promise
 
 async function replaceMember(scene: Scene): Promise<void> {
   const { oslo, berlin, page } = scene;
+  // On an open link, berlin would have a few hundred groups before its start has ended.
+  await using link = await LoopbackProxy.open(0, Number(oslo.service.ready.addresses?.[0]?.split("/")[4]));
+  link.holdRepliesAfter(JOIN_BYTES);
+  await oslo.service.stop("SIGTERM");
+  await oslo.start({ COPPICE_ANNOUNCE: `/ip4/127.0.0.1/tcp/${link.port}` });
+  const { endpoint } = oslo;
+  const held = await listGroups(endpoint, "epoch");
   await passInvite(scene);
   await page.typeThrough("systemctl start");
-  // Berlin runs only while the drain waits. Otherwise it would fetch a few hundred groups before the drain, or during the shutdown.
-  berlin.signal("SIGSTOP");
-  const drained = page.typeThrough("coppice drain");
-  const { endpoint } = oslo;
-  await Promise.race([drained, until(() => isDraining(endpoint), HANG_MS).then(() => sleep(FROZEN_MS))]);
-  berlin.signal("SIGCONT");
+  await oslo.untilMetric("coppice_peers 1");
+  expect((await listGroups(berlin.endpoint, "epoch")).size, "berlin must still be fetching").toBeLessThan(held.size);
+
+  const drained = page.typeThrough("coppice drain").then(() => "drained");
+  const waiting = until(() => isDraining(endpoint), HANG_MS).then(() => sleep(HELD_MS, "waiting"));
+  if ((await Promise.race([drained, waiting])) === "waiting") link.heal();
   await drained;
+  // The shutdown must not deliver what the drain has left.
   berlin.signal("SIGSTOP");
+  await link.close();
   await page.typeThrough("systemctl stop");
   berlin.signal("SIGCONT");
 }

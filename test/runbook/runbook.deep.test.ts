@@ -46,6 +46,11 @@ async function startCluster(groups: number): Promise<Cluster> {
 }
 
 async function arrangeMembers({ oslo, berlin, ledger, nodes }: Cluster, { isAlone }: Procedure): Promise<void> {
+  if (!oslo.isRunning) {
+    await oslo.loseDisk();
+    await oslo.join(berlin);
+    await compare(nodes(), ledger);
+  }
   if (isAlone && berlin.isRunning) {
     await berlin.loseDisk();
     await oslo.run("coppice members remove berlin");

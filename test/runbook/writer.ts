@@ -21,6 +21,7 @@ export class Writer {
   /** By node, so that one that hangs does not hold up the other. */
   readonly #pending = new Map<string, Promise<unknown>>();
   readonly #recent: Write[] = [];
+  #avoided: string | undefined;
   #groups = 0;
   #steps = 0;
 
@@ -50,6 +51,12 @@ export class Writer {
     }
   }
 
+  /** Writes only at the other nodes during `procedure`. */
+  async avoiding(node: string, procedure: () => Promise<void>): Promise<void> {
+    this.#avoided = node;
+    await procedure().finally(() => (this.#avoided = undefined));
+  }
+
   /** Waits until each node has acknowledged a new write in each domain. */
   async progress(): Promise<void> {
     const since = Date.now();
@@ -66,7 +73,7 @@ export class Writer {
 
   #tick(): void {
     for (const node of this.#nodes()) {
-      if (this.#pending.has(node.name)) continue;
+      if (node.name === this.#avoided || this.#pending.has(node.name)) continue;
       const step = this.#step(node).finally(() => this.#pending.delete(node.name));
       this.#pending.set(node.name, step);
     }

@@ -10,6 +10,7 @@ export class LoopbackProxy implements AsyncDisposable {
   readonly #sockets = new Set<Socket>();
   #isCut = false;
   #dropsReplies = false;
+  #replyBytesMax = Infinity;
 
   private constructor(server: Server, target: ProxyTarget) {
     this.#server = server;
@@ -43,7 +44,9 @@ export class LoopbackProxy implements AsyncDisposable {
       this.#sockets.add(socket);
       socket.on("data", (bytes) => {
         if (this.#dropsReplies && socket === outgoing) return;
-        if (!other.write(bytes)) socket.pause();
+        const allowed = socket === outgoing ? Math.max(0, this.#replyBytesMax - other.bytesWritten) : Infinity;
+        if (bytes.length > allowed) socket.pause().unshift(bytes.subarray(allowed));
+        if (!other.write(bytes.subarray(0, allowed))) socket.pause();
       });
       socket.on("drain", () => {
         if (!this.#isCut) other.resume();
@@ -69,6 +72,11 @@ export class LoopbackProxy implements AsyncDisposable {
     this.#dropsReplies = true;
   }
 
+  /** On each connection, what the target sends beyond so many bytes waits until `heal`. */
+  holdRepliesAfter(bytes: number): void {
+    this.#replyBytesMax = bytes;
+  }
+
   /** Ends all connections at once. */
   reset(): void {
     for (const socket of this.#sockets) socket.resetAndDestroy();
@@ -77,6 +85,7 @@ export class LoopbackProxy implements AsyncDisposable {
   heal(): void {
     this.#isCut = false;
     this.#dropsReplies = false;
+    this.#replyBytesMax = Infinity;
     for (const socket of this.#sockets) socket.resume();
   }
 
