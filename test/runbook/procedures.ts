@@ -27,6 +27,8 @@ export interface Procedure {
   readonly isAlone?: true;
   /** The commands that it leaves are typed afterwards. Unless it returns a loss, no acknowledged write may be missing. */
   readonly perform?: (scene: Scene) => Promise<Loss | void>;
+  /** Runs after the comparison. */
+  readonly afterwards?: (oslo: Machine) => Promise<void>;
 }
 
 /** Long enough for a drain that does not wait for its peer to report success. A correct one passes with any value. */
@@ -39,7 +41,7 @@ export const PROCEDURES: readonly Procedure[] = [
   { section: "First look" },
   { section: "A node is down", perform: async ({ oslo }) => void (await oslo.service.stop("SIGKILL")) },
   { section: "Journals grow" },
-  { section: "Stored data is damaged", perform: damageFiles },
+  { section: "Stored data is damaged", perform: damageFiles, afterwards: checkStorage },
   { section: "Nodes differ", perform: createWithTwoTypes },
   { section: "A certificate expires" },
   { section: "Backups fail", perform: blockBackups },
@@ -47,10 +49,11 @@ export const PROCEDURES: readonly Procedure[] = [
   // It can leave writes that are dated in the future, which would blur the time of the restore above.
   { section: "A clock is wrong", perform: shiftClock },
   { section: "Upgrading or restarting" },
-  { section: "Moving one domain" },
+  { section: "Moving one domain", variant: "from its own storage", perform: moveArchive },
   // Only now has oslo no LMDB, which aborts under a limit on file sizes: unlike a full disk, that refuses writes to reserved space.
   { section: "The storage refuses writes", perform: fillDisk },
   { section: "Changing the storage engine" },
+  { section: "Moving one domain", variant: "from the node's storage", perform: moveOrders },
   { section: "A member is missing", perform: loseMember },
   { section: "All nodes are lost", variant: "scheduled backup", perform: (scene) => loseAll(scene, "backups now") },
   {
@@ -96,6 +99,13 @@ async function damageFiles({ oslo }: Scene): Promise<Loss> {
   }
   const isUnconfirmed = heldOnlyBy("oslo");
   return { mayLose: (write) => write.group.startsWith("orders/") && isUnconfirmed(write) };
+}
+
+/** Right values are not enough: `migrate` refuses a storage in which `check` finds damage. */
+async function checkStorage(oslo: Machine): Promise<void> {
+  await oslo.service.stop("SIGTERM");
+  await oslo.run("coppice check");
+  await oslo.start();
 }
 
 async function createWithTwoTypes({ oslo, berlin, ledger }: Scene): Promise<void> {
@@ -147,6 +157,17 @@ async function undoMistake({ oslo, berlin, writer, page }: Scene): Promise<Loss>
     mayLose: ({ group, node, sentAt, answeredAt }) =>
       group.startsWith("orders/") && answeredAt >= time && sentAt <= (node === "oslo" ? restoredAt : endedAt),
   };
+}
+
+async function moveArchive({ oslo, page }: Scene): Promise<void> {
+  Object.assign(oslo.variables, { DOMAIN: "archive", URL: oslo.local("level:/var/lib/coppice/new-archive") });
+  await page.typeThrough("coppice migrate");
+  await oslo.run("rm -r /var/lib/coppice/archive");
+}
+
+async function moveOrders({ oslo, page }: Scene): Promise<void> {
+  Object.assign(oslo.variables, { DOMAIN: "orders", URL: oslo.local("lmdb:/var/lib/coppice/orders") });
+  await page.typeRest();
 }
 
 async function loseMember(scene: Scene): Promise<Loss> {

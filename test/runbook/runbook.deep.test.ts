@@ -82,6 +82,7 @@ test.runIf(isLinux)("the runbook leads out of every situation, and loses only wh
       return stated ?? {};
     });
     await compare(nodes(), ledger, loss);
+    await procedure.afterwards?.(oslo);
   }
 });
 
