@@ -102,6 +102,29 @@ describe("checkStorage", () => {
     }
   });
 
+  it("finds no damage in truncated records that an engine has brought back", async () => {
+    const { store, backend } = await openStore(memoryStorage());
+    await store.commit({ created: [meta("g")], records: [record("g", 0)] });
+    const log = (await collect(backend.listLogs()))[0]?.log ?? "";
+    const early = await collect(backend.readLog(log, 0));
+    for (const seq of [1, 2, 3]) await store.commit({ snapshots: [snapshot("g", seq)], records: [record("g", seq)] });
+    await letGo(store, backend);
+    await backend.write(early.map((entry) => ({ op: "append", log, ...entry })));
+    expect((await collect(backend.readLog(log, 0))).map(({ seq }) => seq)).toEqual([0, 2, 3]);
+    expect((await checkStorage(backend)).findings).toEqual([]);
+  });
+
+  it("finds a journal that ends before the newest snapshot, so that no hole appears after the repair", async () => {
+    const backend = await stored();
+    const log = (await collect(backend.listLogs({ prefix: "tsw!" })))[0]?.log ?? "";
+    await backend.write([{ op: "truncate", log, from: 2, upto: 5 }]);
+    expect(summary((await repairStorage(backend)).before)).toEqual(["journal w/:0"]);
+    const { store } = await openStore(backend);
+    await store.commit({ records: [record(["w", 0], 3)] });
+    await letGo(store, backend);
+    expect(await checkStorage(backend)).toMatchObject({ damaged: 0 });
+  });
+
   it("finds holes, with the position where they begin, lost rows and orphans", async () => {
     const backend = await stored();
     const [range] = await collect(backend.listLogs({ prefix: "tsw!" }));

@@ -256,7 +256,7 @@ class Check {
     // A damaged record may have been the one that a body belongs to.
     this.#known.set(key, { epoch, apart: records.length < 2 ? SLOTS : apart });
     for (const record of current) await this.#snapshot(key, group, record);
-    await this.#journal(key, group, epoch, Math.min(...current.map(({ seq }) => seq)));
+    await this.#journal(newest, group, Math.min(...current.map(({ seq }) => seq)));
   }
 
   async #snapshot(key: string, group: string, record: GroupRecord): Promise<void> {
@@ -303,28 +303,31 @@ class Check {
     }
   }
 
-  async #journal(key: string, group: string, epoch: number, first: number): Promise<void> {
+  /** The journal must lead from the record `first` to the newest snapshot. An engine's repair can bring earlier records back. */
+  async #journal({ key, epoch, seq: newest }: GroupRecord, group: string, first: number): Promise<void> {
     const log = journalLog(key, epoch);
-    if (!this.#logs.has(log)) return;
-    let expected: number | undefined;
+    const aboutRecord = (seq: number) => ({ group, kind: "journal", place: `${log} ${seq}`, epoch, seq }) as const;
+    let next = first;
     let position: number | undefined;
-    for await (const page of this.#backend.readLog(log, 0, this.#reading)) {
+    for await (const page of this.#logs.has(log) ? this.#backend.readLog(log, 0, this.#reading) : []) {
       await this.#turn();
       for (const { seq, value } of page) {
-        const about = { group, kind: "journal", place: `${log} ${seq}`, epoch, seq } as const;
+        const about = aboutRecord(seq);
         const start = position === undefined ? {} : { position };
-        const next = expected ?? Math.min(first, seq);
-        if (seq !== next)
+        if (seq > next)
           this.#add({ ...about, ...start, bytes: 0, reason: `records ${next} to ${seq - 1} are missing` });
         const entry = this.#read(value, { ...about, ...start }, () => decodeEntry(value, log, seq));
         if (entry !== undefined && seq === next && position !== undefined && entry.position !== position) {
           const reason = `it has position ${entry.position} instead of ${position}`;
           this.#add({ ...about, ...start, bytes: value.length, reason });
         }
-        expected = seq + 1;
+        if (seq < first) continue;
+        next = seq + 1;
         position = entry && entry.position + entry.count;
       }
     }
+    if (next < newest)
+      this.#add({ ...aboutRecord(newest), bytes: 0, reason: `records ${next} to ${newest - 1} are missing` });
   }
 
   /** Adds the group's records as missing when nothing else has told of it yet. */

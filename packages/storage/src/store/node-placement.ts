@@ -84,7 +84,6 @@ export class NodePlacement {
 }
 
 const REMEDIES = {
-  "left-behind":
-    'move them with "coppice migrate --data DIR --domain NAME --to URI", or configure it with fresh: true to start without them',
+  "left-behind": 'move them with "coppice migrate --domain", or configure it with fresh: true to start without them',
   unconfigured: "call configureDomain with that backend first, or resetDomain to go on without them",
 } as const;
