@@ -6,7 +6,7 @@ import { expect } from "vitest";
 import { until } from "../harness/waiting.ts";
 import { LoopbackProxy } from "../support/loopback-proxy.ts";
 import { listGroups, untilEqual } from "./comparison.ts";
-import { HANG_MS, isDraining } from "./endpoint.ts";
+import { HANG_MS, isDraining, request } from "./endpoint.ts";
 import type { Contents, Ledger, Loss, Write } from "./ledger.ts";
 import type { Machine } from "./machine.ts";
 import type { Transcript } from "./transcript.ts";
@@ -205,6 +205,7 @@ async function replaceMember(scene: Scene): Promise<void> {
   await page.typeThrough("systemctl start");
   await oslo.untilMetric("coppice_peers 1");
   expect((await listGroups(berlin.endpoint, "epoch")).size, "berlin must still be fetching").toBeLessThan(held.size);
+  expect((await request(berlin.endpoint, "/v1/ready")).status).toBe(503);
 
   const drained = page.typeThrough("coppice drain").then(() => "drained");
   const waiting = until(() => isDraining(endpoint), HANG_MS).then(() => sleep(HELD_MS, "waiting"));

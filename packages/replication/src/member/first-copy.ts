@@ -46,7 +46,15 @@ export class FirstCopy {
     if (this.isNewMember) this.#own ??= groups.size - [...active].filter(({ isBlank }) => isBlank).length;
   }
 
-  /** Undefined unless the copy is known to be incomplete. Otherwise returns how many groups are missing at least. */
+  /** Whether a copy that {@link look} has noticed is still under way. */
+  isIncomplete(): boolean {
+    return this.#expected > 0 && this.look() !== undefined;
+  }
+
+  /**
+   * Undefined unless the copy is known to be incomplete. Otherwise returns how many groups are missing at least. Call it from the
+   * start until the member has caught up, and not afterwards: it would take ordinary lag for a first copy.
+   */
   look(): number | undefined {
     const { peers, groups } = this.#core;
     const reported = Math.max(0, ...Array.from(peers.values(), ({ progress }) => progress.reportedGroups));

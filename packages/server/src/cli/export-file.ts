@@ -27,9 +27,11 @@ export async function exportTo(
   { streams, history = false }: { readonly streams: Streams; readonly history?: boolean },
 ): Promise<void> {
   let groups = 0;
+  let isPartial = false;
   const bytes = await withProgress(streams, options, [history ? "backing up" : "exporting", "groups"], (progress) =>
     interruptible(async (signal) => {
-      const { chunks, total } = await exported(options, signal, history);
+      const { chunks, total, isFirstCopy } = await exported(options, signal, history);
+      isPartial = isFirstCopy === true;
       const told = countBlocks(chunks, (blocks, done) => {
         groups = blocks;
         progress.tell(blocks, total, done);
@@ -40,6 +42,11 @@ export async function exportTo(
   const text = `${file}: ${counted(groups, "group")}, ${formatBytes(bytes)}\n`;
   const tell = isStandardOutput(file) ? streams.err : streams.out;
   tell(options.json === true ? jsonLine({ file, bytes, groups }) : text);
+  if (groups === 0 && options.prefix !== undefined)
+    streams.err("warning: no group matches. A prefix for the groups below an id ends with a slash.\n");
+  if (!isPartial) return;
+  const message = `${file} lacks groups, because this member's first copy is incomplete; wait until it is ready, or use another member`;
+  throw new CliError(EXIT.unavailable, "NOT_READY", message);
 }
 
 /** How large a file is; 0 of a pipe. Fails when it is not there, or may not be read. */
@@ -94,7 +101,7 @@ async function exported(
   options: ExportOptions,
   signal: AbortSignal,
   history: boolean,
-): Promise<{ readonly chunks: AsyncIterable<Uint8Array>; readonly total?: number }> {
+): Promise<{ readonly chunks: AsyncIterable<Uint8Array>; readonly total?: number; readonly isFirstCopy?: boolean }> {
   const { data, storage, fleet, url, prefix } = options;
   const selection = prefix === undefined ? {} : { prefix: parseGroupPrefix(prefix) };
   if (fleet !== undefined) {
@@ -107,8 +114,11 @@ async function exported(
   const client = await connect(options);
   const { groups } = await client.request<{ readonly groups: number }>("GET", "/v1/status");
   const query = new URLSearchParams({ history: String(history), ...(prefix === undefined ? {} : { prefix }) });
-  const { body } = await client.stream(`/v1/export?${query.toString()}`);
+  const { body, headers } = await client.stream(`/v1/export?${query.toString()}`);
   if (body === null) throw new CliError(EXIT.unreachable, "UNREACHABLE", "the node's response has no body");
-  const chunks = unlessLost(body);
-  return prefix === undefined ? { chunks, total: groups } : { chunks };
+  return {
+    chunks: unlessLost(body),
+    isFirstCopy: headers.has("first-copy"),
+    ...(prefix === undefined && { total: groups }),
+  };
 }

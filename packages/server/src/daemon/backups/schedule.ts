@@ -139,10 +139,17 @@ export class BackupSchedule implements Backups, AsyncDisposable {
   async #write(name: string, tell: ((groups: number) => void) | undefined): Promise<void> {
     const { node, storage } = this.#environment;
     const { signal } = this.#closing;
+    const internals = new NodeInternals(node);
+    // As the newest file of a shared location, a partial backup would be the one that gets restored.
+    if (internals.firstCopy?.isIncomplete() === true)
+      throw new ServerError(
+        "NOT_READY",
+        "this member's first copy is incomplete; wait until it is ready, or back up another member",
+      );
     const location = await backupLocation(this.#options.to);
     await removeDrafts(location, node.id, signal);
     // Without histories, which reach back only minutes and can double the size.
-    const chunks = new NodeInternals(node).export(storage, { signal, onProgress: ({ groups }) => tell?.(groups) });
+    const chunks = internals.export(storage, { signal, onProgress: ({ groups }) => tell?.(groups) });
     await location.write(name, chunks, signal);
   }
 

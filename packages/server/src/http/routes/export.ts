@@ -37,7 +37,10 @@ export function exportRoutes(app: FastifyInstance, context: RouteContext, storag
       if (context.fleet !== undefined) await context.node.sync();
       const history = query.history === "true";
       const selection = prefix === undefined ? {} : { prefix };
-      const chunks = new NodeInternals(context.node).export(checkedSource(storage, context, grant), {
+      const internals = new NodeInternals(context.node);
+      // No refusal: after the loss of its peers, this part is all that can be saved.
+      if (internals.firstCopy?.isIncomplete() === true) void reply.header("first-copy", "incomplete");
+      const chunks = internals.export(checkedSource(storage, context, grant), {
         ...selection,
         history,
         signal: context.closing,
