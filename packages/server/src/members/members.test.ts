@@ -122,6 +122,15 @@ test(
   },
 );
 
+test("an invited member keeps its label after a restart", { tags: "deep" }, async () => {
+  const oslo = await new TestDaemon().start({});
+  const [invite] = /coppice-invite-\S+/.exec(await oslo.run("invite", "--label", "berlin")) ?? [];
+  const berlin = await new TestDaemon().start({ join: invite });
+  await expect.poll(() => berlin.run("members")).toContain("berlin self");
+  await Promise.all([berlin.stop(), oslo.stop()]);
+  expect(await (await berlin.start({})).run("members")).toContain("berlin self");
+});
+
 test("records come to the same names in any order, and what makes no sense is left out", () => {
   const names = [
     { name: "z", at: 1 },

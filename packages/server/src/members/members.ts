@@ -62,6 +62,8 @@ export class Members implements AsyncDisposable {
     this.#node = node;
     this.#internals = new NodeInternals(node);
     this.#records = new MemberRecords(stored);
+    // The label of its invite is told only once.
+    this.#label = this.#records.get(node.id)?.report?.name;
     this.#missed = new MissedWrites(this.#internals);
     const timer = setInterval(() => this.#tick(), UPDATE_MS).unref();
     const unwatch = node.onPeer(() => this.#update());
