@@ -29,6 +29,7 @@ const POSTGRES = process.env["COPPICE_POSTGRES"] ?? "";
 let root: string;
 let data: string;
 let file: string;
+let events: string[];
 
 beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), "coppice-placement-"));
@@ -50,10 +51,11 @@ async function visit(given: Flags = {}): Promise<string> {
   const start = await prepare(
     resolveSettings({ flags: { ...own, data, http: "127.0.0.1:0", drain: "off" }, environment: {} }),
   );
+  events = [];
   const stop = new AbortController();
   let running: Promise<void> | undefined;
   await new Promise<void>((resolve, reject) => {
-    running = start((_level, event) => (event === "ready" ? resolve() : undefined), stop.signal);
+    running = start((_level, event) => (event === "ready" ? resolve() : void events.push(event)), stop.signal);
     running.catch(reject);
   });
   try {
@@ -147,7 +149,7 @@ describe("changed settings", () => {
     const flags = { domains: [`views.storage=${url}`] };
     await visit();
     const refusal = await visit(flags).catch(String);
-    expect(refusal).toContain("--domain views --to URL");
+    expect(refusal).toContain('--domain views --to "$URL"');
     await coppice("migrate", "--domain", "views", "--to", url);
     expect(await visit(flags)).toBe("2 2");
     expect(refusal + (await readFile(join(data, "secrets/placement"), "utf8"))).not.toContain(new URL(url).password);
@@ -203,6 +205,43 @@ test.for([
   await coppice("restore", file, ...(isNamed ? ["--storage", `${root}/home`] : []));
   expect(await visit(flags)).toBe("2 2");
   expect(await coppice("check")).toMatch(/^2 groups.*no damage/);
+});
+
+test("the first start says so if a domain's storage keeps its data instead of the restored groups", async () => {
+  await visit(ON_VOLUME);
+  await coppice("backup", file);
+  await visit(ON_VOLUME);
+  await rm(data, { recursive: true });
+  await coppice("restore", file);
+  expect(await visit(ON_VOLUME)).toBe("3 2");
+  expect(events).toContain("restore-unused");
+});
+
+describe("a copy of a daemon's directory", () => {
+  test("uses the copy of a storage beside it", async () => {
+    await visit(ON_VOLUME);
+    for (const name of ["data", "volume"]) await cp(join(root, name), join(root, "copy", name), { recursive: true });
+    await visit(ON_VOLUME);
+    await using _original = await openStorage(`lmdb:${root}/volume`);
+    data = join(root, "copy/data");
+    expect(await coppice("backup", file)).toContain("2 groups");
+    expect(await visit({ domains: ["views.storage=lmdb:@/copy/volume"] })).toBe("2 2");
+  });
+
+  test("takes nothing from the original when it moves a domain home", async () => {
+    await visit(ON_VOLUME);
+    await cp(data, (data = join(root, "copy")), { recursive: true });
+    await followAdvice({});
+    expect(await visit()).toBe("2 2");
+    data = join(root, "data");
+    expect(await visit(ON_VOLUME)).toBe("2 2");
+  });
+});
+
+test("a backup warns of a prefix that matches nothing, and a move tells a program's owner to change it", async () => {
+  await runProgram(data);
+  expect(await coppice("backup", file, "--prefix", "views")).toContain("ends with a slash");
+  expect(await coppice("migrate", "--to", `${root}/new`)).toContain("change it to the new storage");
 });
 
 describe("a program's directory", () => {

@@ -209,16 +209,22 @@ export async function readLayout(data: string): Promise<Layout | undefined> {
     throw error;
   }
   try {
-    const { storage, domains } = JSON.parse(text) as {
+    const {
+      directory = resolve(data),
+      storage,
+      domains,
+    } = JSON.parse(text) as {
+      /** Where the data directory was when this was written. */
+      readonly directory?: string;
       readonly storage?: StorageTarget;
       readonly domains?: Readonly<Record<string, DomainPlace>>;
     };
     const places = Object.entries(domains ?? {}).map(async ([name, place]): Promise<[string, DomainPlace]> => [
       name,
-      { ...place, storage: await found(data, place.storage, name) },
+      { ...place, storage: await found(data, directory, place.storage, name) },
     ]);
     return {
-      storage: storage === undefined ? undefined : await found(data, storage),
+      storage: storage === undefined ? undefined : await found(data, directory, storage),
       domains: new Map(await Promise.all(places)),
     };
   } catch (cause) {
@@ -227,10 +233,13 @@ export async function readLayout(data: string): Promise<Layout | undefined> {
 }
 
 /** A stored target as it is now. Earlier versions wrote whole paths, also of the directories that they made in `data`. */
-async function found(data: string, target: StorageTarget, domain?: string): Promise<StorageTarget> {
+async function found(data: string, formerData: string, target: StorageTarget, domain?: string): Promise<StorageTarget> {
   const { scheme, location = "" } = target;
   if (!PATH_SCHEMES.has(scheme) || location === "") return target;
   if (!isAbsolute(location)) return { ...target, location: resolve(data, location) };
+  // A storage that was moved or copied together with the data directory belongs to the copy.
+  const beside = { ...target, location: resolve(data, relative(formerData, location)) };
+  if (beside.location !== location && (await isThere(beside))) return beside;
   if (domain === undefined || !location.endsWith(sep + ownPath(domain))) return target;
   const own = ownDirectory(data, domain);
   return (await isThere(own)) ? { ...target, location: own.location ?? "" } : target;
@@ -261,7 +270,11 @@ export async function writeLayout(data: string, layout: Layout): Promise<void> {
     name,
     { ...place, storage: portableTarget(data, place.storage) },
   ]);
-  const text = JSON.stringify({ storage, domains: Object.fromEntries(domains) }, undefined, 2);
+  const text = JSON.stringify(
+    { directory: resolve(data), storage, domains: Object.fromEntries(domains) },
+    undefined,
+    2,
+  );
   await writePrivate(join(data, FILE), `${text}\n`);
 }
 

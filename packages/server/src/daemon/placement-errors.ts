@@ -25,7 +25,7 @@ export function storedElsewhere(data: string, subject: Subject, from: StorageTar
   const domain = subject === undefined ? "" : ` --domain ${quoted(subject)}`;
   const command = `coppice migrate${domain} --to ${argumentFor(apart)} --data ${quoted(data)}`;
   const then = isBeside ? ", and put that storage into the settings" : "";
-  const address = isInDirectory(to) ? "" : " with the URL from the settings";
+  const address = isInDirectory(to) ? "" : " with URL set to the address in the settings";
   return invalid(
     `${subjectName(subject)} is stored in ${nameOf(from)}, but the settings name ${nameOf(to)}. To move it, run "${command}"${address}${then}. ` +
       `To leave it there, use the former settings. ${freshStart(subject)}`,
@@ -35,7 +35,7 @@ export function storedElsewhere(data: string, subject: Subject, from: StorageTar
 export function storedTwice(subject: Subject, from: StorageTarget, to: StorageTarget): ServerError {
   return invalid(
     `${subjectName(subject)} is stored in ${nameOf(from)}, but the settings name ${nameOf(to)}, which has older or other data. ` +
-      `Use the former settings, or name an empty storage. ${freshStart(subject)}`,
+      `Name the first storage, or an empty one. ${freshStart(subject)}`,
   );
 }
 
@@ -57,9 +57,9 @@ function freshStart(subject: Subject): string {
   return `To go on without that data, start once with ${option}`;
 }
 
-/** The address of a server may hold a password. */
+/** The address of a server may hold a password. A bare placeholder would pass for the name of a directory. */
 function argumentFor(target: StorageTarget): string {
-  return isInDirectory(target) ? quoted(nameOf(target).replaceAll(/[%?]/g, encodeURIComponent)) : "URL";
+  return isInDirectory(target) ? quoted(nameOf(target).replaceAll(/[%?]/g, encodeURIComponent)) : '"$URL"';
 }
 
 function quoted(word: string): string {

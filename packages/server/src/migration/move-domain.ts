@@ -1,8 +1,17 @@
 // Moves the groups of one domain out of, or into, a storage that holds other domains.
+import { isAbsolute } from "node:path";
 import { RECEIPT_SPACE, type StorageBackend, TAILS_KEY, hasGroups, replaceInventoryOf } from "@coppice/storage";
 import { type StorageTarget, openStorage } from "@coppice/storage/registry";
 import { isAbsent } from "../daemon/engine-files.ts";
-import { type Layout, isSameStorage, storageOf, targetsOf, writeLayout } from "../daemon/layout.ts";
+import {
+  type Layout,
+  isInDirectory,
+  isSameStorage,
+  portableTarget,
+  storageOf,
+  targetsOf,
+  writeLayout,
+} from "../daemon/layout.ts";
 import { type CopyOptions, type CopyProgress, clear, copyBackend } from "./copy-backend.ts";
 import { type MovePlan, checkHalfCopy, taken } from "./move-plan.ts";
 import { type Move, readMoves, withDomainAt, withMove, writeMoves } from "./moves.ts";
@@ -38,6 +47,12 @@ async function copyReceipts(source: StorageBackend, destination: StorageBackend)
   await destination.sync();
 }
 
+/** Whether the node no longer uses a storage outside its directory. If that directory is a copy, its original still does. */
+function isLeftOutside(data: string, layout: Layout, target: StorageTarget): boolean {
+  if (targetsOf(data, layout).some((used) => isSameStorage(used, target))) return false;
+  return !isInDirectory(target) || isAbsolute(portableTarget(data, target).location ?? "");
+}
+
 export function needsCleanup(move: Move): move is Move & { readonly domain: string } {
   return move.domain !== undefined && (!move.isDone || move.hasLeftovers === true);
 }
@@ -60,7 +75,8 @@ export async function removeLeftovers(
     const { domain, isDone } = move;
     const target = isDone ? move.from : move.to;
     const isInUse = isSameStorage(storageOf(data, layout, domain), target);
-    if (!isInUse && !(await isAbsent(target))) {
+    const isKept = isInUse || (isDone && isLeftOutside(data, layout, target));
+    if (!isKept && !(await isAbsent(target))) {
       await using backend = await openStorage(target);
       if (!isDone && (await hasGroups(backend, domain))) await checkHalfCopy(backend, move, signal);
       await replaceInventoryOf(domain, backend);

@@ -19,6 +19,12 @@ export async function placeRestored(options: DaemonOptions, log: Log, signal: Ab
   for (const subject of restored.misplaced) {
     const to = storageOf(data, layout, subject);
     if (!(await isVacant(to, subject))) {
+      const unused = `the restored groups of ${subjectName(subject)} are not used, because ${nameOf(to)} has data or keeps none`;
+      log(
+        "warn",
+        "restore-unused",
+        `${unused}. To use them, restore into a new directory, and start it with an empty storage there`,
+      );
       // The node may then start on other data, to which the restored domains do not belong.
       if (subject === undefined) return;
       continue;

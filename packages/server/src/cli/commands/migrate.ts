@@ -13,8 +13,8 @@ export function migrateCommand(program: Command, { streams }: CliContext): void 
     .summary("move a stopped node or one domain to another storage")
     .description(
       "Copies all data of a stopped node, with its identity, into an empty storage, and verifies the copy. The " +
-        "next start uses the new storage, and the old one is kept. A domain that leaves or joins a shared storage is " +
-        "removed from its old one. The command can be interrupted and run again.",
+        "next start uses the new storage, and the old one is kept. A domain that leaves a storage which stays in use is " +
+        "removed from it. The command can be interrupted and run again.",
     )
     .requiredOption("--to <uri>", "the new storage, as for --storage")
     .option("--domain <name>", "move this domain, also out of or back into the node's storage")
@@ -31,5 +31,10 @@ export function migrateCommand(program: Command, { streams }: CliContext): void 
       `${counted(report.records, "record")}, ${formatBytes(report.bytes)}: copied and compared\n` +
       `${domain === undefined ? "the node" : `the domain ${printable(domain)}`} now uses ${printable(report.to)} instead of ${printable(report.from)}\n`;
     streams.out(json === true ? jsonLine(report) : text);
+    const { hasServed } = await import("../../daemon/stored-layout.ts");
+    if (json !== true && !(await hasServed(data)))
+      streams.err(
+        "warning: if a program runs this node, change it to the new storage. Backups now read only that one.\n",
+      );
   });
 }
