@@ -15,11 +15,17 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 });
 process.stderr.on("error", () => {});
 
+/** With `2>&1`, the verdict of a command would otherwise land in the middle of a long list. */
+function writeError(text: string): void {
+  if (isDaemon || process.stdout.writableLength === 0) process.stderr.write(text);
+  else process.stdout.write("", () => process.stderr.write(text));
+}
+
 // Whatever a command writes is for its owner only: data and exports are plain text.
 process.umask(0o077);
 process.exitCode = await run(args, {
   out: (text) => process.stdout.write(text),
-  err: (text) => process.stderr.write(text),
+  err: writeError,
   isTerminal: process.stdout.isTTY === true,
   isErrTerminal: process.stderr.isTTY === true,
 });
