@@ -54,6 +54,13 @@ function runsFor(engine: GroupEngine, { vector, needsState }: WaitingRequest): R
   return engine.type.hasReplaced?.(engine.state, vector) ? undefined : engine.runsSince(vector);
 }
 
+/** As many runs as fit into a queue, and at least one. The vector that ends the response makes the peer ask for the rest. */
+function firstRuns(runs: readonly Run[], queueBytesMax: number): readonly Run[] {
+  let room = Math.max(queueBytesMax, RESTORED_RUN_BYTES_MAX);
+  const excess = runs.findIndex(({ bytes }) => (room -= bytes.length) < 0);
+  return excess < 0 ? runs : runs.slice(0, Math.max(1, excess));
+}
+
 /** Lets a peer continue a large response on its next link. */
 export interface ResumableResponses {
   /** The kept message that the peer has a part of, if it still answers this request. */
@@ -324,7 +331,9 @@ export class Responder {
     if (engine === undefined) return [];
     const runs = runsFor(engine, request);
     if (runs !== undefined) {
-      return runs.map((run) => encodeEvents(group, run, true, wantedFor(this.#acknowledgements, group, run)));
+      return firstRuns(runs, this.#core.limits.queueBytesMax).map((run) =>
+        encodeEvents(group, run, true, wantedFor(this.#acknowledgements, group, run)),
+      );
     }
     const state = differenceFor(engine, summary) ?? engine.stateFor(request.vector);
     if (state === undefined) return [];
