@@ -55,8 +55,13 @@ describe("the simulation", () => {
     expect((await new World(drawPlan(157_001_132)).run()).violation).toBeUndefined();
   });
 
-  test("a deletion passes through a member that selects groups and announces no feature", async () => {
-    expect((await new World(drawPlan(1_231_011_364)).run()).violation).toBeUndefined();
+  test.each([
+    ["a deletion passes through a member that selects groups and announces no feature", 1_231_011_364],
+    ["a member without the code of a type stores an empty epoch", 1_331_014_407],
+    ["a response of many runs keeps to the limit of the queue", 1_331_015_031],
+    ["commits resume although damage has taken a group's records during an outage", 1_331_018_962],
+  ])("%s", { tags: "deep" }, async (_, seed) => {
+    expect((await new World(drawPlan(seed)).run()).violation).toBeUndefined();
   });
 
   test.each(Object.keys(PROFILES))("no seed of profile %s violates an oracle", async (profile) => {

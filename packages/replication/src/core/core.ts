@@ -380,7 +380,7 @@ export class Core {
 
   /** What is stored of a group whose journal's end the core asked for. */
   located(group: Group, stored: StoredGroup | undefined): void {
-    this.pipeline.located(group, ofEpoch(group, stored)?.nextPosition ?? 0);
+    this.pipeline.located(group, ofEpoch(group, stored)?.nextPosition);
   }
 
   /** The end of the group's journal cannot be read now: it is asked for again. */

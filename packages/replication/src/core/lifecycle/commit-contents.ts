@@ -54,6 +54,8 @@ export interface Part {
   readonly positionBefore: number;
   /** Whether it has events that are not stored yet; a periodic snapshot has none. */
   hasNews?: boolean;
+  /** Whether it stores an epoch without events, for which an unknown type has no snapshot. */
+  isEmptyEpoch?: boolean;
   snapshot: GroupSnapshot | undefined;
   /** Stored in place of a snapshot. */
   end: JournalEnd | undefined;
@@ -131,6 +133,10 @@ export class CommitContents {
     const isKept = isCheckpoint && this.#checkpoint(part, engine);
     if ((takesSnapshot && !isKept) || engine.snapshotRequired) part.snapshot = this.snapshot(engine);
     if (part.snapshot === undefined) {
+      if (engine.snapshotRequired && engine.isEmpty && !engine.degraded) {
+        part.isEmptyEpoch = true;
+        engine.snapshotRequired = false;
+      }
       const isLong =
         group.journalBytes > JOURNAL_BYTES_MIN && group.journalBytes > 2 * (group.stateBytes + vectorBytes(group));
       // Without the type's code no snapshot can shorten the journal.
@@ -168,10 +174,19 @@ export class CommitContents {
     const created: GroupMeta[] = [];
     const records: JournalRecord[] = [];
     const ends: JournalEnd[] = [];
-    for (const { group, engine, fresh, positionBefore, snapshot, end, repeated } of commit.parts.values()) {
+    for (const {
+      group,
+      engine,
+      fresh,
+      positionBefore,
+      snapshot,
+      end,
+      repeated,
+      isEmptyEpoch,
+    } of commit.parts.values()) {
       const arrivedAt = engine && this.#environment.role().arrivalOf?.(engine);
       if (end !== undefined) ends.push(end);
-      if (fresh.length > 0 || repeated.length > 0) {
+      if (fresh.length > 0 || repeated.length > 0 || isEmptyEpoch === true) {
         if (!group.isStored) created.push(emptyMeta(group.id, group.key, group.typeName, group.epoch));
       }
       if (fresh.length > 0) {

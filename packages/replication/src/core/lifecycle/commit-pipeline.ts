@@ -405,14 +405,17 @@ export class CommitPipeline {
     }
   }
 
-  /** Where the group's journal ends. The last answer lets the next commit begin. */
-  located(group: Group, position: number): void {
+  /** Where the group's journal ends; undefined if nothing of it is stored. The last answer lets the next commit begin. */
+  located(group: Group, end: number | undefined): void {
     const unlocated = this.#unlocated.get(group);
     // The group was deleted or created anew meanwhile.
     if (unlocated === undefined) return;
     this.#unlocated.delete(group);
     const { engine, fresh, positionBefore } = unlocated.part;
+    // Damage may have taken its records, and then the next commit must create it again.
+    if (end === undefined) group.isStored = false;
     if (engine !== undefined) {
+      const position = end ?? 0;
       engine.position = this.#isForgotten(group.key) ? 0 : position;
       // Without its type's code there is no snapshot that would hold them.
       if (engine.hasUnknownType && position <= positionBefore) engine.putBack(fresh);
@@ -450,8 +453,10 @@ export class CommitPipeline {
     for (const group of dirty) {
       const part = this.#part(group, this.#due.has(group) && hasRoom());
       room.take(part.snapshot);
-      if ((part.snapshot ?? part.end) === undefined && part.fresh.length === 0) this.#finish(part);
-      else parts.set(group, part);
+      const storesAnything =
+        (part.snapshot ?? part.end) !== undefined || part.fresh.length > 0 || part.isEmptyEpoch === true;
+      if (storesAnything) parts.set(group, part);
+      else this.#finish(part);
     }
     for (const group of this.#due) {
       if (!hasRoom()) break;

@@ -417,7 +417,7 @@ export class GroupTable {
   #storeEmpty(group: Group): void {
     this.load(group);
     this.#environment.spread(group);
-    if (group.engine?.hasUnknownType !== false) return this.#environment.pipeline.remove(group, () => {});
+    if (group.engine === undefined) return this.#environment.pipeline.remove(group, () => {});
     group.engine.snapshotRequired = true;
     this.#environment.engine.dirty(group.key);
   }
