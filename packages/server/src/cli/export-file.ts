@@ -22,16 +22,20 @@ export interface ExportOptions extends ClientOptions {
 
 /** Writes groups into a file and says what it wrote; a backup has their histories, too. */
 export async function exportTo(
-  file: string,
+  target: string,
   options: ExportOptions,
   { streams, history = false }: { readonly streams: Streams; readonly history?: boolean },
 ): Promise<void> {
+  let file = target;
   let groups = 0;
   let isPartial = false;
   const bytes = await withProgress(streams, options, [history ? "backing up" : "exporting", "groups"], (progress) =>
     interruptible(async (signal) => {
       const { chunks, total, isFirstCopy } = await exported(options, signal, history);
       isPartial = isFirstCopy === true;
+      // A part must not replace a complete file.
+      if (isPartial && !isStandardOutput(target) && (await stat(target).catch(() => undefined))?.isFile() === true)
+        file = `${target}.incomplete`;
       const told = countBlocks(chunks, (blocks, done) => {
         groups = blocks;
         progress.tell(blocks, total, done);
@@ -108,8 +112,11 @@ async function exported(
     return { chunks: (await import("../daemon/fleet-transfer.ts")).exportFleet(fleet, { signal, ...selection }) };
   }
   if (data !== undefined && (storage !== undefined || (url === undefined && !(await isServed(data))))) {
-    const { exportDirectory } = await import("../daemon/offline.ts");
-    return { chunks: exportDirectory(data, { storage, history, signal, ...selection }) };
+    const { exportDirectory, lacksFirstCopy } = await import("../daemon/offline.ts");
+    return {
+      chunks: exportDirectory(data, { storage, history, signal, ...selection }),
+      isFirstCopy: await lacksFirstCopy(data, storage),
+    };
   }
   const client = await connect(options);
   const { groups } = await client.request<{ readonly groups: number }>("GET", "/v1/status");

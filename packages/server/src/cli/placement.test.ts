@@ -238,6 +238,13 @@ describe("a copy of a daemon's directory", () => {
   });
 });
 
+test("a directory that was moved alone keeps its storage, whatever lies beside it", async () => {
+  await visit(ON_VOLUME);
+  await mkdir(join(root, "elsewhere/volume"), { recursive: true });
+  await rename(data, (data = join(root, "elsewhere/data")));
+  expect(await coppice("backup", file)).toContain("2 groups");
+});
+
 test("a backup warns of a prefix that matches nothing, and a move tells a program's owner to change it", async () => {
   await runProgram(data);
   expect(await coppice("backup", file, "--prefix", "views")).toContain("ends with a slash");

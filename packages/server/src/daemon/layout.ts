@@ -239,7 +239,9 @@ async function found(data: string, formerData: string, target: StorageTarget, do
   if (!isAbsolute(location)) return { ...target, location: resolve(data, location) };
   // A storage that was moved or copied together with the data directory belongs to the copy.
   const beside = { ...target, location: resolve(data, relative(formerData, location)) };
-  if (beside.location !== location && (await isThere(beside))) return beside;
+  const hasStayed = async (): Promise<boolean> =>
+    (await isThere(target)) && !(await isThere({ scheme, location: formerData }));
+  if (beside.location !== location && (await isThere(beside)) && !(await hasStayed())) return beside;
   if (domain === undefined || !location.endsWith(sep + ownPath(domain))) return target;
   const own = ownDirectory(data, domain);
   return (await isThere(own)) ? { ...target, location: own.location ?? "" } : target;

@@ -278,6 +278,13 @@ async function useOne<R>(
   }
 }
 
+/** Whether a member was stopped before its first copy was complete. */
+export async function lacksFirstCopy(data: string, uri?: string): Promise<boolean> {
+  await using storage = await openExisting(data, uri);
+  const record = await storage.readSecret("first-copy");
+  return record !== undefined && /"groups":[1-9]/.test(Buffer.from(record).toString());
+}
+
 /** Opens all that a directory has stored, or one storage by its URI. Throws `INVALID_OPTIONS` if a part is missing. */
 export async function openExisting(data: string, uri?: string): Promise<Domains> {
   const layout = await existingLayout(data, uri);

@@ -19,7 +19,8 @@ export async function placeRestored(options: DaemonOptions, log: Log, signal: Ab
   for (const subject of restored.misplaced) {
     const to = storageOf(data, layout, subject);
     if (!(await isVacant(to, subject))) {
-      const unused = `the restored groups of ${subjectName(subject)} are not used, because ${nameOf(to)} has data or keeps none`;
+      const reason = isVolatile(to) ? "the settings name memory" : `${nameOf(to)} is not empty`;
+      const unused = `the restored groups of ${subjectName(subject)} are not used, because ${reason}`;
       log(
         "warn",
         "restore-unused",

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gCounter } from "@coppice/crdt";
 import { createMemoryNetwork, createNode } from "@coppice/replication";
-import { createGroupStore, memoryStorage } from "@coppice/storage";
+import { createGroupStore } from "@coppice/storage";
+import { levelStorage } from "@coppice/storage/level";
 import { expect, onTestFinished, test } from "vitest";
 import { run } from "../../cli/program.ts";
 import { TOKEN, serve } from "../../http/gateway.test-support.ts";
@@ -13,7 +14,7 @@ import { trialRestore } from "./trial-restore.ts";
 test("no backup of an incomplete first copy reports success", { tags: "deep" }, async () => {
   const data = await mkdtemp(join(tmpdir(), "coppice-backups-"));
   onTestFinished(() => rm(data, { recursive: true, force: true }));
-  const [network, storage] = [createMemoryNetwork(), createGroupStore(memoryStorage())];
+  const [network, storage] = [createMemoryNetwork(), createGroupStore(levelStorage(join(data, "node")))];
   const peer = await createNode({ transport: network.transport("peer") });
   onTestFinished(() => peer.close());
   for (let index = 0; index < 300; index++)
@@ -30,5 +31,8 @@ test("no backup of an incomplete first copy reports success", { tags: "deep" }, 
   await writeFile(join(data, "token"), TOKEN, { mode: 0o600 });
   const streams = { out() {}, err() {}, isTerminal: false, isErrTerminal: false };
   expect(await run(["backup", join(data, "manual"), "--url", gateway.url, "--data", data], streams)).toBe(8);
-  expect((await readdir(data)).toSorted()).toEqual(["manual", "token"]);
+  await gateway.close();
+  await node.close();
+  expect(await run(["backup", join(data, "manual"), "--data", join(data, "node")], streams)).toBe(8);
+  expect((await readdir(data)).toSorted()).toEqual(["manual", "manual.incomplete", "node", "token"]);
 });
