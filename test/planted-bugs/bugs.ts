@@ -271,14 +271,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
       fixed: { sessions: 12, topology: "mesh" },
     },
   ),
-  replication("who has no say counts", "replica/group-host", "among: new Set(others) }", "among: undefined }", {
+  replication("who has no say counts", "replica/read-barrier", "among: new Set(others) }", "among: undefined }", {
     nodes: 2,
     kinds: ["join", "partition", "loss"],
     fixed: { sessions: 3, topology: "mesh" },
   }),
   replication(
     "a majority is one too few",
-    "replica/group-host",
+    "replica/read-barrier",
     "Math.floor(size / 2) + 1 - (size",
     "Math.floor(size / 2) - (size",
     READS,
