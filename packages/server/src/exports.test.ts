@@ -20,6 +20,7 @@ const INTERNAL = new Set([
   "createMemberStore",
   "withLookups",
   "domainKeyPrefixes",
+  "exportWithUnstored",
   "hasGroups",
   "replaceInventoryOf",
   "RECEIPT_SPACE",

@@ -33,7 +33,6 @@ import { Interruptions } from "./interruptions.ts";
 import { removeResent } from "./resent-states.ts";
 import { SetAside } from "./set-aside.ts";
 import { type Notice, type ResolvedNodeOptions, policyOf, rosterOf } from "./settings.ts";
-import type { UnlistedDomains } from "./unlisted-domains.ts";
 
 /** How often the core looks at the clock. */
 const TICK_MS = 100;
@@ -89,8 +88,8 @@ export class Driver {
   readonly interruptions: Interruptions = new Interruptions();
   /** Whether a server judges this node's writes. */
   declare readonly isClient: boolean;
-  /** Only on a storage of `createDomains`. */
-  declare unlisted?: UnlistedDomains;
+  /** Only on a storage of `createDomains`; see `UnlistedDomains`. */
+  unlisted: { listed(id: GroupId): Promise<void> | undefined; settled(): Promise<void> } | undefined;
   isClosing = false;
   readonly #hooks: DriverHooks;
   readonly #stopWatchers = new Set<() => void>();

@@ -44,9 +44,11 @@ export class LocalRole implements Role {
   async start(_former: NodeRecord | undefined, signal: AbortSignal | undefined): Promise<void> {
     const { driver } = this;
     // `instanceof` would put the class into every page.
-    if ("configureDomain" in driver.storage && "attach" in driver.storage)
-      driver.unlisted = new UnlistedDomains(driver, driver.storage as Domains);
-    await (driver.unlisted?.start(signal) ?? driver.list(signal));
+    const hasDomains = "configureDomain" in driver.storage && "attach" in driver.storage;
+    if (!hasDomains) return await driver.list(signal);
+    const unlisted = new UnlistedDomains(driver, driver.storage as Domains);
+    driver.unlisted = unlisted;
+    await unlisted.start(signal);
   }
 
   async leave(isClean: boolean): Promise<void> {
