@@ -9,5 +9,10 @@ export const DIFFERENCES = {
       test: "another durable backend for a domain of a running node causes a warning, since that node has not listed it",
       reason: "a corrected result: the node now lists that backend, so the warning is gone",
     },
+    {
+      file: "packages/server/src/exports.test.ts",
+      test: "one import of coppice has everything of the packages below",
+      reason: "internal members: the storage package has new exports for the server, which the test's list lacks",
+    },
   ],
 };
