@@ -64,7 +64,7 @@ async function checkMove(
       cause,
     });
   });
-  // Whoever names `memory:` expects to start empty.
+  // A `memory:` storage always starts empty.
   if (isFresh(subject) || isVolatile(from) || isVolatile(to)) return;
   const present = await holdingsOf(to, belongs);
   if (present !== undefined && present.size > 0) {

@@ -62,7 +62,7 @@ export class Members implements AsyncDisposable {
     this.#node = node;
     this.#internals = new NodeInternals(node);
     this.#records = new MemberRecords(stored);
-    // The label of its invite is told only once.
+    // A restarted member does not receive its invite's label again, so it uses the stored name.
     this.#label = this.#records.get(node.id)?.report?.name;
     this.#missed = new MissedWrites(this.#internals);
     const timer = setInterval(() => this.#tick(), UPDATE_MS).unref();

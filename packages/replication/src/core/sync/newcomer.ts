@@ -5,8 +5,8 @@ import { backlogOf } from "./backlog.ts";
 
 /**
  * A member is *new* until it has caught up with its peers for the first time. It assumes epoch 1 for each group that it writes
- * to, although the cluster may have restored or re-created that group long ago. Whoever ended the earlier epochs cannot have
- * meant writes that never left this member, so those move into the current epoch; see `first-writes.ts`.
+ * to, although the cluster may have restored or re-created that group long ago. That deletion or restore did not
+ * cover writes that never left this member, so those move into the current epoch; see `first-writes.ts`.
  *
  * For example, a counter was restored with the value 42. A new member adds 1, and then links. The counter becomes 43.
  */
