@@ -60,6 +60,7 @@ describe("the simulation", () => {
     ["a member without the code of a type stores an empty epoch", 1_331_014_407],
     ["a response of many runs keeps to the limit of the queue", 1_331_015_031],
     ["commits resume although damage has taken a group's records during an outage", 1_331_018_962],
+    ["a stored end does not describe a journal that was shortened and has grown again", 1_431_008_320],
   ])("%s", { tags: "deep" }, async (_, seed) => {
     expect((await new World(drawPlan(seed)).run()).violation).toBeUndefined();
   });

@@ -38,7 +38,7 @@ import { moveAside, recordKey, SLOTS, SUPERSEDED_SPACE, SWEEP_SPACE } from "./fo
 import { recordHasJournalTail, storedGroup } from "./load-group.ts";
 import { decodeNote, noteKey } from "./formats/group-note.ts";
 import { decodeSuperseded, supersededKey } from "./formats/superseded.ts";
-import { readJournalEnd } from "./journals/journal-end.ts";
+import { currentJournalEnd } from "./journals/journal-end.ts";
 import { LogEnds } from "./journals/log-ends.ts";
 import { sweepGroup } from "./sweep.ts";
 import type { Inventory } from "./inventory.ts";
@@ -158,14 +158,11 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     const record = reading?.record;
     if (reading === undefined || record === undefined || record.epoch % 2 === 0) return undefined;
     const stored = await storedGroup(record, reading);
-    return record.isApart ? await this.withNotes(record, stored) : stored;
+    return record.isApart && this.withEarlier !== undefined ? await this.withEarlier(stored) : stored;
   }
 
-  /** Adds what is stored beside a snapshot that lies apart. */
-  protected async withNotes(record: GroupRecord, stored: StoredGroup): Promise<StoredGroup> {
-    if (stored.records.length === 0) return stored;
-    return { ...stored, journalEnd: await readJournalEnd(this.engine, record, false) };
-  }
+  /** Adds the earlier events that are stored beside a snapshot that lies apart. */
+  protected withEarlier?(stored: StoredGroup): Promise<StoredGroup>;
 
   async *listGroups(
     options: { prefix?: GroupId; deleted?: boolean; journalled?: boolean; signal?: AbortSignal } = {},
@@ -199,7 +196,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
         if (row.isApart) large.push(row);
         else if (whole !== undefined && isQuietSince(this.queue, before)) this.#loader.keepListed(slots.key, whole);
       }
-      await Promise.all(large.map(async (row) => (row.journalEnd = await readJournalEnd(this.engine, row, true))));
+      await Promise.all(large.map(async (row) => (row.journalEnd = await currentJournalEnd(this.engine, row))));
       if (rows.length > 0) yield rows;
     }
     filter?.complete();

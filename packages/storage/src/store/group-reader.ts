@@ -13,15 +13,17 @@ import {
 } from "./formats/group-record.ts";
 import { readSlots, type SlotValues } from "./record-slots.ts";
 import { appendTo, emptyState, type WriteState, stateOf } from "./write-state.ts";
-import type { Damage } from "./storage-types.ts";
+import type { Damage, JournalEnd } from "./storage-types.ts";
 import { decodeEntry, type JournalEntry } from "./formats/journal-entry.ts";
 import type { PackedBody } from "./formats/packed-body.ts";
+import { readJournalEnd } from "./journals/journal-end.ts";
 import { joinParts, storedParts } from "./parts/snapshot-parts.ts";
 import { rebuildRecords } from "./record-rebuild.ts";
 import { type StoreEngine, readShortLog } from "./store-engine.ts";
 import {
   APART_SPACE,
   apartKey,
+  END_SPACE,
   journalLog,
   moveAside,
   quarantineKey,
@@ -39,6 +41,8 @@ export interface GroupReading {
   /** The body of the record's snapshot; undefined when there is none, and when it was not wanted and lies apart. */
   readonly body: PackedBody | undefined;
   readonly entries: readonly JournalEntry[];
+  /** The end that was last stored of the journal. The journal may go on behind it. */
+  readonly journalEnd?: JournalEnd | undefined;
   readonly damage: readonly Damage[];
   /** Moves what is damaged aside and brings the group's records in line; empty when all is well. */
   readonly repairs: readonly Op[];
@@ -100,7 +104,8 @@ export async function readGroup(
     : { newest: top, body: undefined, other: records[1] };
   const state = stateOf(newest, other?.bytes);
   const entries = await readJournal(engine, key, newest, state, findings, options.signal);
-  if (damage.length === 0) return { record: newest, state, body, entries, damage, repairs };
+  const journalEnd = newest.isApart ? await readEnd(engine, newest, state, findings) : undefined;
+  if (damage.length === 0) return { record: newest, state, body, entries, journalEnd, damage, repairs };
   // A record rebuilt from what it describes lost nothing, and a tombstone has nothing to lose.
   const lost = newest.epoch % 2 === 1 && damage.some(({ action }) => action === "quarantined");
   const degraded = newest.degraded || lost;
@@ -108,7 +113,23 @@ export async function readGroup(
   state.degraded = degraded;
   state.record = degraded ? record.bytes : undefined;
   repairs.push(...putRecords(key, record, other));
+  if (!lost) return { record, state, body, entries, journalEnd, damage, repairs };
+  // The seal of an end hides it while the group is degraded, and would show it again after the repair.
+  if (newest.isApart) repairs.push({ op: "del", key: END_SPACE + key });
   return { record, state, body, entries, damage, repairs };
+}
+
+/** The stored end of the journal. One that lies beyond the journal is removed: it would describe the records that come next. */
+async function readEnd(
+  engine: StoreEngine,
+  record: GroupRecord,
+  state: WriteState,
+  findings: Findings,
+): Promise<JournalEnd | undefined> {
+  const stored = await readJournalEnd(engine, record);
+  if (stored === undefined || stored.seq < state.nextSeq) return stored?.end;
+  findings.repairs.push({ op: "del", key: END_SPACE + record.key });
+  return undefined;
 }
 
 /** Moves aside what else there is of a group without records: another group under its id must not write into it. */

@@ -4,7 +4,7 @@ import { checkCommitNames, checkOptions } from "../check-options.ts";
 import { isStorageBackend, PAGE_BYTES, type StorageBackend } from "../backend.ts";
 import { StorageError } from "../error.ts";
 import { encodeGroupId, type GroupId } from "../group-id.ts";
-import { type GroupRecord, recordSeed } from "./formats/group-record.ts";
+import { recordSeed } from "./formats/group-record.ts";
 import { codecOf } from "./formats/packed-body.ts";
 import { readSlots, type SlotValues, wholeRecords } from "./record-slots.ts";
 import { encodeEarlier, expireEarlier, readEarlier } from "./journals/earlier-events.ts";
@@ -136,13 +136,9 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
     });
   }
 
-  protected override async withNotes(record: GroupRecord, stored: StoredGroup): Promise<StoredGroup> {
-    const { snapshot } = stored;
-    const [group, earlier] = await Promise.all([
-      super.withNotes(record, stored),
-      snapshot && readEarlier(this.engine, snapshot),
-    ]);
-    return earlier === undefined ? group : { ...group, earlier };
+  protected override async withEarlier(stored: StoredGroup): Promise<StoredGroup> {
+    const earlier = stored.snapshot && (await readEarlier(this.engine, stored.snapshot));
+    return earlier === undefined ? stored : { ...stored, earlier };
   }
 
   /** A node writes its record at each start and stop, so this also covers a store without commits. */

@@ -11,7 +11,7 @@ import { apartKey, journalLog } from "./formats/store-keys.ts";
 
 /** A reading as `load` returns it. */
 export async function storedGroup(record: GroupRecord, reading: GroupReading): Promise<StoredGroup> {
-  const { state, body, entries, damage } = reading;
+  const { state, body, entries, damage, journalEnd } = reading;
   const { id, epoch } = record;
   const records = [];
   for (const entry of entries) {
@@ -19,7 +19,14 @@ export async function storedGroup(record: GroupRecord, reading: GroupReading): P
     records.push(withArrival({ id, epoch, position, count, bytes: await unpackBody(entry.body) }, entry));
   }
   const snapshot = body && record.snapshot(await unpackBody(body));
-  return { row: record, snapshot, records, nextPosition: state.nextPosition, damage };
+  return {
+    row: record,
+    snapshot,
+    records,
+    nextPosition: state.nextPosition,
+    damage,
+    ...(journalEnd && { journalEnd }),
+  };
 }
 
 /** A group of which nothing is damaged, compressed or apart; undefined for others. Moves `state` to the journal's end. */

@@ -64,6 +64,19 @@ describe("the end of a journal", () => {
     expect([journalEnd, found, nextPosition, damage]).toEqual([undefined, undefined, 2, []]);
   });
 
+  test.each(["missing", "damaged"])("does not describe the record that takes the place of a %s one", async (kind) => {
+    const { store: former, backend, disk } = await prepared();
+    const [{ log, last } = { log: "", last: 0 }] = await collect(backend.listLogs());
+    await backend.write([{ op: "truncate", log, from: last, upto: last + 1 }]);
+    if (kind === "damaged") await backend.write([{ op: "append", log, seq: last, value: new Uint8Array(9) }]);
+    await former.close();
+    const { store } = await open(disk);
+    expect((await store.load("a"))?.nextPosition).toBe(1);
+    await store.commit({ records: [{ ...record("a", 1), count: 5 }], repaired: ["a"] });
+    await store.close();
+    expect(await listedEnd((await open(disk)).store)).toBeUndefined();
+  });
+
   test("never outlives the records before it in a power cut", async () => {
     const { disk } = await prepared();
     const { store } = await open(disk.afterPowerCut({ survives: (index) => index === disk.history.length - 1 }));

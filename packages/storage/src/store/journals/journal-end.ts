@@ -13,7 +13,8 @@
  * | seal     | 4: CRC-32 over the key and what identifies the snapshot, then these bytes              |
  *
  * Released versions neither update nor remove this record. The seal ties it to one snapshot and the sequence number to one
- * length of the journal, so an outdated record is ignored, as a damaged one is.
+ * length of the journal, so an outdated record is ignored, as a damaged one is. A journal that has lost records gives their
+ * numbers to new ones, so `readGroup` removes an end that lies beyond the journal.
  */
 import { Reader, VersionVector, Writer } from "@coppice/crdt";
 import type { Op } from "../../backend.ts";
@@ -49,20 +50,24 @@ export async function putJournalEnd(engine: StoreEngine, { key, state, end }: Pa
   return [{ op: "put", key: END_SPACE + key, value: seal(writer, placeOf(record)) }];
 }
 
-/** The end that was last stored behind a snapshot. With `isCurrent`, only if the journal still ends there. */
+/** The end that was last stored behind a snapshot, with the number of the journal record that it follows. */
 export async function readJournalEnd(
   engine: StoreEngine,
   record: GroupRecord,
-  isCurrent: boolean,
-): Promise<JournalEnd | undefined> {
+): Promise<{ readonly seq: number; readonly end: JournalEnd } | undefined> {
   const { key, id, epoch } = record;
   const bytes = await engine.get(END_SPACE + key);
   const found = bytes && orDamaged(() => decodeEnd(bytes, placeOf(record)));
   if (found === undefined) return undefined;
   const { seq, ...end } = found;
-  if (isCurrent && seq !== engine.journals.last(journalLog(key, epoch))) return undefined;
   end.vector.merge(record.vector);
-  return { id, epoch, ...end };
+  return { seq, end: { id, epoch, ...end } };
+}
+
+/** The stored end, if the journal still ends there. */
+export async function currentJournalEnd(engine: StoreEngine, record: GroupRecord): Promise<JournalEnd | undefined> {
+  const stored = await readJournalEnd(engine, record);
+  return stored?.seq === engine.journals.last(journalLog(record.key, record.epoch)) ? stored?.end : undefined;
 }
 
 /** Undefined for a record of a newer version. Throws `CORRUPT`. */
