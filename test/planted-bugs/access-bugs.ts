@@ -4,7 +4,7 @@ import { REGRESSION_BUGS } from "./regression-bugs.ts";
 
 const bug = (name: string, file: string, find: string, replace: string): PlantedBug => ({
   name: `access: ${name}`,
-  file: `replication/dist/core/${file}.js`,
+  file: `replication/dist/${file}.js`,
   find,
   replace,
   isOfAccess: true,
@@ -40,7 +40,12 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   passed("conflict", "admission.onConflict(client, message.group)"),
   ...["members", "recheck"].map((kind) => ({
     ...passed(kind, "members.take(client, message)"),
-    also: bug("the gate has the handlers of members", "member-protocol", "isKnownType:", "members: this, isKnownType:"),
+    also: bug(
+      "the gate has the handlers of members",
+      "core/member-protocol",
+      "isKnownType:",
+      "members: this, isKnownType:",
+    ),
   })),
   bug(
     "a later epoch needs no right to delete",
@@ -53,96 +58,111 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   bug("any time counts", "serving/writes", "run.timeOf(run.count - 1)", "0"),
   bug("any type counts", "serving/writes", "if (!this.#environment.isKnownType(ref.type))", "if (false)"),
   bug("a client names its origin", "serving/presence", "client.origin + suffix", "message.origin"),
-  bug("sums and lists cover what is selected", "sync/sections", "peer.replicates(group)", "true"),
+  bug("sums and lists cover what is selected", "core/sync/sections", "peer.replicates(group)", "true"),
   bug("a prefix needs no rule", "serving/client", 'this.login.ruledLevelOf(key) !== "none"', "true"),
   // Rights over time
-  bug("a level is cached for ever", "permissions/rights", "key.startsWith(prefix)", "false"),
+  bug("a level is cached for ever", "access/permissions/rights", "key.startsWith(prefix)", "false"),
   bug("a credential never ends", "serving/protocol", "client.login.expiresAt > this.#core.wallNow()", "true"),
-  bug("a revoked credential counts", "permissions/rights", "this.isRevoked = true", "void 0"),
+  bug("a revoked credential counts", "access/permissions/rights", "this.isRevoked = true", "void 0"),
   bug("a queue outlives the right", "serving/levels", "client.discardQueue()", "false"),
   bug("a late reply is not checked", "serving/client", "if (this.replicates({ key }))", "if (true)"),
   // Own writes
   bug(
     "a join drops own events",
-    "group/engine",
+    "core/group/engine",
     "this.past.join(",
     "this.unacknowledged.acknowledge(this.vector); this.past.join(",
   ),
-  bug("a snapshot drops own events", "lifecycle/commit-contents", "[...engine.unacknowledged.runs]", "[]"),
+  bug("a snapshot drops own events", "core/lifecycle/commit-contents", "[...engine.unacknowledged.runs]", "[]"),
   bug(
     "refused writes are not kept",
-    "client/writes/replacements",
+    "client/protocol/writes/replacements",
     "{ state, rebase, movesAside,",
     "{ state, rebase, movesAside: false,",
   ),
-  bug("refused writes are not told", "client/writes/replacements", "if (!isRefused)", "if (true)"),
+  bug("refused writes are not told", "client/protocol/writes/replacements", "if (!isRefused)", "if (true)"),
   ...noticedBy("delivery", [
     bug(
       "a batch above the size limit is not divided",
-      "client/writes/uploads",
+      "client/protocol/writes/uploads",
       "unacknowledged.divide(index, ",
       "unacknowledged.divide(index, Infinity, ",
     ),
     bug(
       "the times of a fast clock are not corrected",
-      "client/writes/own-writes",
+      "client/protocol/writes/own-writes",
       "shift: this.#link.clock.shiftFor(",
       "unused: this.#link.clock.shiftFor(",
     ),
     bug(
       "writes that follow lost events are set aside",
-      "group/rebase",
+      "client/rebase/rebase",
       "if (rebaser === undefined ||",
       "if (this.shift === undefined || rebaser === undefined ||",
     ),
     bug(
       "an increment that a member may hold is rebased",
-      "group/rebase",
+      "client/rebase/rebase",
       "this.#request.isUnsent(event) ||",
       "true ||",
     ),
     bug(
       "a copy does not keep its id",
-      "group/actor-layout",
+      "core/group/actor-layout",
       "(first + NUMBERS - 1) % NUMBERS",
       "(first + NUMBERS / 4) % NUMBERS",
     ),
-    bug("retained runs are not sent again", "client/writes/retention", "lostRuns(named, confirmed, theirs)", "[]"),
+    bug(
+      "retained runs are not sent again",
+      "client/protocol/writes/retention",
+      "lostRuns(named, confirmed, theirs)",
+      "[]",
+    ),
     bug(
       "retained runs are not stored",
-      "client/writes/retained-runs",
+      "client/protocol/writes/retained-runs",
       "encodeRuns(batch.fresh.splice(0))",
       "encodeRuns(batch.fresh.splice(0).slice(0, 0))",
     ),
     bug(
       "closed groups are not compared after a restore",
-      "client/writes/retention",
+      "client/protocol/writes/retention",
       "this.#held.size < ",
       "false && this.#held.size < ",
     ),
-    bug("a write is in doubt with a sole server", "client/writes/sent-events", 'dropper.features.has("sole")', "false"),
+    bug(
+      "a write is in doubt with a sole server",
+      "client/protocol/writes/sent-events",
+      'dropper.features.has("sole")',
+      "false",
+    ),
     bug("one of two members is sole", "serving/protocol", "this.#effects.isSole?.() === true", "true"),
   ]),
   ...noticedBy("integrity", [
-    bug("a store learns its user only from the server", "client/link", "this.#client.claim?.(fetched)", "undefined"),
+    bug(
+      "a store learns its user only from the server",
+      "client/protocol/link",
+      "this.#client.claim?.(fetched)",
+      "undefined",
+    ),
   ]),
   ...noticedBy("confirmation", [
-    bug("a failed commit is acknowledged", "lifecycle/unstored-groups", "afterwards.length = 0;", ";"),
+    bug("a failed commit is acknowledged", "core/lifecycle/unstored-groups", "afterwards.length = 0;", ";"),
     bug(
       "a member answers while its storage fails",
-      "lifecycle/commit-pipeline",
+      "core/lifecycle/commit-pipeline",
       "this.withholds(group) ? undefined : prepare()()",
       "prepare()()",
     ),
     bug(
       "sums count events that are not stored",
-      "lifecycle/unstored-groups",
+      "core/lifecycle/unstored-groups",
       "this.#groups.update(group, addDigest(group.digest(), this.#salt));",
       ";",
     ),
     bug(
       "a write that the server has lost counts as saved",
-      "client/link",
+      "client/protocol/link",
       "return this.writes.isLacking(group) ||",
       "return",
     ),
@@ -150,7 +170,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   ...noticedBy("exception", [
     bug(
       "a long journal of an unknown type is snapshotted without end",
-      "lifecycle/commit-contents",
+      "core/lifecycle/commit-contents",
       "isLong && !engine.hasUnknownType",
       "isLong",
     ),
@@ -163,7 +183,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     ...noticedBy("delivery", [
       bug(
         "a refusal takes the later writes with it",
-        "client/writes/own-writes",
+        "client/protocol/writes/own-writes",
         "invalid?.get(actor + seq)",
         "invalid?.get(actor + seq) ?? invalid?.get(actor + (seq - 1))",
       ),
@@ -171,7 +191,12 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   ].map((each) => ({ ...each, hasChecks: true })),
   // Selections and bounds
   bug("a selection outlives its link", "serving/protocol", "this.#core.peers.selectors?.deselect(client);", ""),
-  bug("a tombstone is in a section", "directory/group-directory", "rows.has(row, DELETED) && !hasTombstones", "false"),
+  bug(
+    "a tombstone is in a section",
+    "core/directory/group-directory",
+    "rows.has(row, DELETED) && !hasTombstones",
+    "false",
+  ),
   bug("any number of selections", "serving/levels", "this.#core.limits.clientSelectionsMax", "Infinity"),
   bug("any number of messages wait", "serving/client", "countMax = Math.max(", "countMax = Math.max(Infinity, "),
   ...REGRESSION_BUGS,

@@ -1,7 +1,7 @@
 // Reversals of fixes for failures that few access worlds reach. `access-simulation.test.ts` runs the seed of each with and without it.
 import type { PlantedBug } from "./bugs.ts";
 
-const CORE = "replication/dist/core";
+const REPLICATION = "replication/dist";
 const REBASE = "crdt/dist/rebase";
 
 const regression = (bug: PlantedBug): PlantedBug => ({
@@ -21,21 +21,21 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "writes that the server holds under other actors displace another user's",
-    file: `${CORE}/client/writes/own-writes.js`,
+    file: `${REPLICATION}/client/protocol/writes/own-writes.js`,
     find: "const unheld = held ?",
     replace: "const unheld = false ?",
     oracle: "delivery",
   },
   {
     name: "a confirmation at the level none covers unnamed writes",
-    file: `${CORE}/serving/gate.js`,
+    file: `${REPLICATION}/serving/gate.js`,
     find: "seqUnder(copy, { actor, seq: 1 }) > 1",
     replace: "false",
     oracle: "secrecy",
   },
   {
     name: "a write that its author's deletion has discarded is acknowledged",
-    file: `${CORE}/sync/acknowledgements.js`,
+    file: `${REPLICATION}/core/sync/acknowledgements.js`,
     find: "isEnded && this.#core.notes.hasTies(group)",
     replace: "isEnded",
     oracle: "confirmation",

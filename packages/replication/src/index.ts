@@ -9,11 +9,11 @@ export type {
   RecheckOptions,
 } from "./access/access-options.ts";
 export { checkEntries, checkValue } from "./access/checks.ts";
-export type { Check, CheckFunction, CheckedChange, CheckedEntry, UserWrite } from "./core/permissions/check.ts";
+export type { Check, CheckFunction, CheckedChange, CheckedEntry, UserWrite } from "./access/permissions/check.ts";
 export { type PrecheckOptions, precheck } from "./node/precheck.ts";
-export type { LoginStatus } from "./core/client/own-credentials.ts";
+export type { LoginStatus } from "./client/protocol/own-credentials.ts";
 export type { ClientStatus } from "./member/client-status.ts";
-export { type Budget, CompiledRules, type Rules, type User, allows } from "./core/permissions/rules.ts";
+export { type Budget, CompiledRules, type Rules, type User, allows } from "./access/permissions/rules.ts";
 export { BROADCAST_BYTES_MAX, CREDENTIAL_BYTES_MAX, type Level } from "./core/wire/messages.ts";
 export type { Durability, Publish } from "./core/lifecycle/commit-pipeline.ts";
 export { DEFAULT_LIMITS, type Limits } from "./core/limits.ts";
@@ -75,7 +75,7 @@ export {
   type TransportContext,
   type TransportEvents,
 } from "./transport.ts";
-export type { SetAsideWrite } from "./core/group/set-aside-writes.ts";
+export type { SetAsideWrite } from "./client/rebase/set-aside-writes.ts";
 export type { SupersededContent, SupersededGroup } from "./replica/superseded.ts";
 export type { WaitOptions } from "./waiting.ts";
 export { Acknowledged } from "./replica/acknowledged.ts";

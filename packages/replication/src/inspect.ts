@@ -1,6 +1,6 @@
 // `inspect`: how each group of a node stands, in words. Nothing else imports this module.
 import { decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
-import { nextStep } from "./core/client/writes/next-step.ts";
+import { nextStep } from "./client/protocol/writes/next-step.ts";
 import type { Level } from "./core/wire/messages.ts";
 import { FIRST_SERIAL } from "./keys/readable-copies.ts";
 import { type BaseNode, openRole } from "./node/base-node.ts";

@@ -9,14 +9,14 @@ import type { MutateOptions } from "./replica/write.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
-import { NO_EVENT, type Part } from "./core/group/write-notes.ts";
+import { NO_EVENT, type Part } from "./client/rebase/write-notes.ts";
 import { knowBelow, selectBelow } from "./tabs/through-holder.ts";
 import type { TabDriver } from "./tabs/tab-driver.ts";
 
 export { subdocumentId } from "./core/group/subdocument-ids.ts";
 export { bytesToHex, concatBytes, hexToBytes, sha256, utf8ToBytes } from "./bytes.ts";
 export { isRestoredEpoch } from "./core/group/restored-epoch.ts";
-export { type Identity, Rights } from "./core/permissions/rights.ts";
+export { type Identity, Rights } from "./access/permissions/rights.ts";
 export type { Fleet, FleetStats } from "./member/fleet.ts";
 export { NodeInternals } from "./member/node-internals.ts";
 export type { UserWrites } from "./member/user-writes.ts";
@@ -192,10 +192,10 @@ export function stateOf(replica: Replica<unknown, unknown>): unknown {
     .engine()
     .value({ ...replica.type, value: (state: unknown) => state });
 }
-export { uniqueValues } from "./core/permissions/unique-values.ts";
-export type { Accounts } from "./member/accounts/accounts.ts";
+export { uniqueValues } from "./access/permissions/unique-values.ts";
+export type { Accounts } from "./serving/accounts/accounts.ts";
 export { ringSecrets } from "./keys/ring-list.ts";
-export { USAGE_SECRETS } from "./member/accounts/account.ts";
+export { USAGE_SECRETS } from "./serving/accounts/account.ts";
 export { keepBodies, readAgain } from "./websocket/read-again.ts";
 export { checkServer, divert, loopbackHosts } from "./websocket/shared-server.ts";
 export { writeFramed } from "./websocket/write-framed.ts";

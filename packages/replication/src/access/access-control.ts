@@ -1,7 +1,7 @@
 // Calls the application's `identify` and `decide`, and checks their answers.
 import type { GroupId } from "@coppice/storage";
 import { callBack } from "../callbacks.ts";
-import { CompiledRules, type User } from "../core/permissions/rules.ts";
+import { CompiledRules, type User } from "./permissions/rules.ts";
 import { CREDENTIAL_BYTES_MAX, LEVELS, type Level } from "../core/wire/messages.ts";
 import { ReplicationError } from "../error.ts";
 import type { PeerId } from "../transport.ts";

@@ -1,7 +1,7 @@
 // The options by which an application says who its users are and what they may do.
 import type { GroupId } from "@coppice/storage";
-import type { Check, UserWrite } from "../core/permissions/check.ts";
-import type { User } from "../core/permissions/rules.ts";
+import type { Check, UserWrite } from "./permissions/check.ts";
+import type { User } from "./permissions/rules.ts";
 import { fitsCredential } from "../core/wire/access-codec.ts";
 import { CREDENTIALS_MAX, CREDENTIAL_BYTES_MAX, type Level } from "../core/wire/messages.ts";
 import { type OptionNames, checkInterval, checkNames, invalid } from "../option-checks.ts";

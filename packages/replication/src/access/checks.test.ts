@@ -15,7 +15,7 @@ import { yjsDoc } from "@coppice/crdt/yjs";
 import { SimulatedDisk, SlowBackend } from "@coppice/storage/testing";
 import { expect, test } from "vitest";
 import { Application } from "../client/clients.test-support.ts";
-import type { UserWrite } from "../core/permissions/check.ts";
+import type { UserWrite } from "./permissions/check.ts";
 import { createNode } from "../create-node.ts";
 import type { NodeOptions } from "../node/node-options.ts";
 import { precheck } from "../node/precheck.ts";

@@ -1,7 +1,7 @@
 // The checks of groups that are not tables.
 import { type AnyCrdtType, type AnyNestableType, type CrdtType, Trial, rebaserOf } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
-import type { Check, CheckFunction, CheckedChange, CheckedEntry } from "../core/permissions/check.ts";
+import type { Check, CheckFunction, CheckedChange, CheckedEntry } from "./permissions/check.ts";
 import { selectionOf } from "../core/directory/selections.ts";
 import { checkFunction } from "../error.ts";
 import { invalid } from "../option-checks.ts";

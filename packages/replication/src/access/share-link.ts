@@ -1,7 +1,7 @@
 // The text of a sharing link: `coppice-share:` and, encoded as the query of a URL, `group`, `level`, `secret`, and one
 // `at` for each address.
 import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage";
-import type { Rules } from "../core/permissions/rules.ts";
+import type { Rules } from "./permissions/rules.ts";
 import { ReplicationError } from "../error.ts";
 
 const SCHEME = "coppice-share:";

@@ -1,7 +1,7 @@
 // What a node has shared by links. Each secret stands for one rule; only its hash is stored.
 import { type GroupId, type BaseGroupStorage, StorageError, checkGroupId } from "@coppice/storage";
 import { bytesToHex, randomBytes, sha256, utf8ToBytes, decodeJson, encodeJson } from "../bytes.ts";
-import type { Rules, User } from "../core/permissions/rules.ts";
+import type { Rules, User } from "./permissions/rules.ts";
 import { checkNames, checkStrings, invalid } from "../option-checks.ts";
 import { SHARE_SECRET, formatShareLink, isShareLevel } from "./share-link.ts";
 

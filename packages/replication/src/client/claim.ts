@@ -1,6 +1,6 @@
 // Derives a name for a client's user before a server has identified that user; see `Authors`.
 import { urlToBase64 } from "../bytes.ts";
-import { CHANGING, CONSTANT } from "../core/client/writes/authors.ts";
+import { CHANGING, CONSTANT } from "./protocol/writes/authors.ts";
 import { nodeDigits } from "../core/node-name.ts";
 import type { ResolvedNodeOptions } from "../node/settings.ts";
 

@@ -3,13 +3,13 @@ import { type GroupId, type NodeRecord, encodeGroupId, formatGroupId } from "@co
 // For the order, see `index.ts`.
 import { ClientSession } from "./client-session.ts";
 import type { CredentialSource } from "../access/access-options.ts";
-import type { LoginStatus } from "../core/client/own-credentials.ts";
-import type { ServerLink } from "../core/client/link.ts";
+import type { LoginStatus } from "./protocol/own-credentials.ts";
+import type { ServerLink } from "./protocol/link.ts";
 import type { Group } from "../core/directory/group.ts";
 import { isRecounting } from "../core/group/actor-layout.ts";
 import { actorsWith } from "../core/group/write-ids.ts";
 import { isRandomId, nodeDigits } from "../core/node-name.ts";
-import { RETAINED_INDEX } from "../core/client/writes/retained-runs.ts";
+import { RETAINED_INDEX } from "./protocol/writes/retained-runs.ts";
 import { ReplicationError } from "../error.ts";
 import { known, loadUnlessDeleted } from "../node/groups.ts";
 import { LocalRole } from "../node/local-role.ts";

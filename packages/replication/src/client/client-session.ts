@@ -2,11 +2,11 @@
 import type { GroupId, GroupNote } from "@coppice/storage";
 import { type CredentialSource, checkCredentials } from "../access/access-options.ts";
 import { callWithin } from "../access/deadline.ts";
-import type { OutboxRecord } from "../core/client/writes/outbox.ts";
-import { RETAINED_BATCH } from "../core/client/writes/retained-runs.ts";
-import type { LoginStatus } from "../core/client/own-credentials.ts";
-import type { OwnLevel } from "../core/client/own-levels.ts";
-import { type ClientRoleEnvironment, ServerLink } from "../core/client/link.ts";
+import type { OutboxRecord } from "./protocol/writes/outbox.ts";
+import { RETAINED_BATCH } from "./protocol/writes/retained-runs.ts";
+import type { LoginStatus } from "./protocol/own-credentials.ts";
+import type { OwnLevel } from "../core/own-levels.ts";
+import { type ClientRoleEnvironment, ServerLink } from "./protocol/link.ts";
 import type { Group } from "../core/directory/group.ts";
 import { Driver, type DriverHooks } from "../node/driver.ts";
 import type { NodeParts } from "../node/start-node.ts";

@@ -1,7 +1,7 @@
 // Servers with an application's accounts, and their clients, on a memory network.
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import type { Access } from "../access/access-options.ts";
-import type { User } from "../core/permissions/rules.ts";
+import type { User } from "../access/permissions/rules.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { NodeOptions } from "../node/node-options.ts";
 import type { Node } from "../member/node.ts";

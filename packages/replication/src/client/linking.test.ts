@@ -1,7 +1,7 @@
 // What a client and its server say on a new link, and which server it stays with.
 import { type GroupId, createGroupStore, memoryStorage } from "@coppice/storage";
 import { expect, test } from "vitest";
-import { FormerSelections } from "../core/serving/former-selections.ts";
+import { FormerSelections } from "../serving/former-selections.ts";
 import { unpackFrame } from "../core/wire/frames.ts";
 import { decodeAnyMessage } from "../core/wire/member-codec.ts";
 import type { Message } from "../core/wire/messages.ts";

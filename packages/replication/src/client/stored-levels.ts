@@ -1,7 +1,7 @@
 // The levels that a client last heard, kept beside its other small files: JSON, a list of `[key, level, since, isAltered]`.
 import { type BaseGroupStorage, decodeGroupKey } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../bytes.ts";
-import type { OwnLevel } from "../core/client/own-levels.ts";
+import type { OwnLevel } from "../core/own-levels.ts";
 import { LEVELS, type Level } from "../core/wire/messages.ts";
 
 const FILE = "levels";

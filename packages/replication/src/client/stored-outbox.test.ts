@@ -1,7 +1,7 @@
 import type { BaseGroupStorage } from "@coppice/storage";
 import { expect, it } from "vitest";
 import { decodeJson, encodeJson } from "../bytes.ts";
-import type { OutboxRecord } from "../core/client/writes/outbox.ts";
+import type { OutboxRecord } from "./protocol/writes/outbox.ts";
 import { readOutbox, writeOutbox } from "./stored-outbox.ts";
 
 /** Stores a record, lets release 0.2.0 log in as `user` if one is given, and reads it again. */

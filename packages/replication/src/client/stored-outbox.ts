@@ -1,7 +1,7 @@
 // A client's outbox record, kept beside its other small files: JSON, the record with the number of the start that wrote it.
 import type { BaseGroupStorage } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../bytes.ts";
-import type { OutboxRecord } from "../core/client/writes/outbox.ts";
+import type { OutboxRecord } from "./protocol/writes/outbox.ts";
 
 const FILE = "outbox";
 

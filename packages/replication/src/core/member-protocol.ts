@@ -45,7 +45,7 @@ import { Responder } from "./sync/responder.ts";
 import { MemberSections } from "./sync/sections.ts";
 import { Stability } from "./sync/stability.ts";
 import { UncomparedDeletions } from "./sync/uncompared-deletions.ts";
-import type { ClientProtocol, ClientProtocolEnvironment } from "./serving/protocol.ts";
+import type { ClientProtocol, ClientProtocolEnvironment } from "../serving/protocol.ts";
 import { type Verdict, Verification } from "./sync/verification.ts";
 import { responsesOf } from "./peers/peer-responses.ts";
 

@@ -5,7 +5,7 @@ import type { GroupId } from "@coppice/storage";
 import type { Core } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
-import type { UserWrite } from "../core/permissions/check.ts";
+import type { UserWrite } from "../access/permissions/check.ts";
 import type { Feed } from "../node/feed.ts";
 import { USERS, type UserNote, foldNotes, newTag } from "./records.ts";
 import type { UserRecord } from "./source.ts";

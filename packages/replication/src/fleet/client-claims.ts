@@ -3,7 +3,7 @@ import { type Actor, actorNode } from "@coppice/crdt";
 import { StorageError } from "@coppice/storage";
 import type { SharedClaim } from "@coppice/storage/fleet";
 import { membersOf } from "../core/member-protocol.ts";
-import type { Client } from "../core/serving/client.ts";
+import type { Client } from "../serving/client.ts";
 import type { Link, PeerId } from "../transport.ts";
 import type { Claims } from "./claims.ts";
 import type { FleetEnvironment } from "./environment.ts";

@@ -1,7 +1,7 @@
 // Lets acknowledgements leave while the other output of a client waits for a recheck: they show nothing of a group.
 import { packFrames } from "../core/wire/frames.ts";
 import { isAck } from "../core/wire/message-codec.ts";
-import type { AckBypass } from "../core/serving/client.ts";
+import type { AckBypass } from "../serving/client.ts";
 
 export class EarlyAcks implements AckBypass {
   readonly #isHeld: () => boolean;

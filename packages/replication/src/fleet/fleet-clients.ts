@@ -2,9 +2,9 @@
 import { decodeGroupKey, encodeGroupId } from "@coppice/storage";
 import { rootOf, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
 import { membersOf } from "../core/member-protocol.ts";
-import { isLastFence } from "../core/serving/gate.ts";
-import type { ClientLookups } from "../core/serving/levels.ts";
-import { type Client, contentsOf } from "../core/serving/client.ts";
+import { isLastFence } from "../serving/gate.ts";
+import type { ClientLookups } from "../serving/levels.ts";
+import { type Client, contentsOf } from "../serving/client.ts";
 import type { Bundle, Events, Message, Vector } from "../core/wire/messages.ts";
 import { EarlyAcks } from "./early-acks.ts";
 import type { FleetEnvironment } from "./environment.ts";

@@ -10,7 +10,7 @@ import { ReplicationError, closed } from "../error.ts";
 import type { Fleet, FleetStats } from "../member/fleet.ts";
 import type { Driver } from "../node/driver.ts";
 import type { PeerId } from "../transport.ts";
-import type { Client } from "../core/serving/client.ts";
+import type { Client } from "../serving/client.ts";
 import { CheckedTurns, TURN_MS } from "./checked-turns.ts";
 import { Claims } from "./claims.ts";
 import { ClientClaims } from "./client-claims.ts";

@@ -1,7 +1,7 @@
 // The keys that a node was given, and the groups that use them. Only `coppice/sealed` loads this folder.
 import { type AnyCrdtType, sealedLog } from "@coppice/crdt";
 import { equals } from "uint8arrays/equals";
-import { retrySoon } from "../core/client/writes/group-writes.ts";
+import { retrySoon } from "../client/protocol/writes/group-writes.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { Driver } from "../node/driver.ts";
 import { ReadableCopies } from "./readable-copies.ts";

@@ -1,5 +1,5 @@
 // What `Node.clients` reports.
-import type { Client } from "../core/serving/client.ts";
+import type { Client } from "../serving/client.ts";
 import type { PeerId } from "../transport.ts";
 
 /** A connected client, as its server sees it. */

@@ -2,7 +2,7 @@
 import type { GroupId } from "@coppice/storage";
 import type { SharedJournal } from "@coppice/storage/fleet";
 import type { ShareRows } from "../access/shares.ts";
-import type { ClientLookups } from "../core/serving/levels.ts";
+import type { ClientLookups } from "../serving/levels.ts";
 import type { PeerId } from "../transport.ts";
 
 /** Counted since the start, from `polls` on. */

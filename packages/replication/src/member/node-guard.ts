@@ -1,9 +1,9 @@
 // Applies the options `checks` and `onWrite` to the writes of users, for links and gateways.
 import type { Dot } from "@coppice/crdt";
 import { callBack } from "../callbacks.ts";
-import type { UserWrite } from "../core/permissions/check.ts";
+import type { UserWrite } from "../access/permissions/check.ts";
 import type { Group } from "../core/directory/group.ts";
-import { WriteGuard, type WriteGuardEnvironment } from "../core/serving/write-guard.ts";
+import { WriteGuard, type WriteGuardEnvironment } from "../serving/write-guard.ts";
 import type { Driver } from "../node/driver.ts";
 
 const ATTEMPTS = 3;

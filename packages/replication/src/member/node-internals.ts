@@ -3,7 +3,7 @@ import { type AnyCrdtType, VersionVector, unixMs } from "@coppice/crdt";
 import { type ExportSource, type GroupId, encodeGroupId, withLookups } from "@coppice/storage";
 import { abortable, nextTurn } from "@coppice/storage/basics";
 import type { AccessControl } from "../access/access-control.ts";
-import { type UserRate, perMinute } from "../core/serving/user-rates.ts";
+import { type UserRate, perMinute } from "../serving/user-rates.ts";
 import { type Backlog, backlogOf, completeComparison } from "../core/sync/backlog.ts";
 import { spansRestore } from "../core/group/restored-epoch.ts";
 import { ALL_ACTORS } from "../core/sync/catch-up.ts";

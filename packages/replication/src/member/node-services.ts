@@ -9,11 +9,11 @@ import {
 } from "@coppice/storage";
 // For the order, see `index.ts`.
 import { AccessControl } from "../access/access-control.ts";
-import type { Accounts } from "./accounts/accounts.ts";
+import type { Accounts } from "../serving/accounts/accounts.ts";
 import { ContentChecksums } from "./content-checksums.ts";
 import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol } from "../core/member-protocol.ts";
-import type { WriteGuard } from "../core/serving/write-guard.ts";
+import type { WriteGuard } from "../serving/write-guard.ts";
 import type { Driver } from "../node/driver.ts";
 import type { FeedStatus } from "../node/feed.ts";
 import { lagsOf, withLags } from "../node/node-reports.ts";
@@ -23,7 +23,7 @@ import type { Fleet } from "./fleet.ts";
 import type { MetricsRegistry } from "../metrics.ts";
 import { createGuard } from "./node-guard.ts";
 import { type Recorder, type Traffic, exportMetrics } from "./node-metrics.ts";
-import type { UserRate } from "../core/serving/user-rates.ts";
+import type { UserRate } from "../serving/user-rates.ts";
 import type { Receipts } from "./receipts.ts";
 import { checkDomain, checkMember } from "./rosters.ts";
 import type { UserWrites } from "./user-writes.ts";

@@ -2,10 +2,10 @@
 import type { AnyCrdtType, Transaction } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
-import type { Accounts, DocumentBytes } from "./accounts/accounts.ts";
-import { Imports } from "./accounts/imports.ts";
-import type { User } from "../core/permissions/rules.ts";
-import { type Objection, type WriteGuard, type WrittenEvent, retried } from "../core/serving/write-guard.ts";
+import type { Accounts, DocumentBytes } from "../serving/accounts/accounts.ts";
+import { Imports } from "../serving/accounts/imports.ts";
+import type { User } from "../access/permissions/rules.ts";
+import { type Objection, type WriteGuard, type WrittenEvent, retried } from "../serving/write-guard.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { Bucket } from "../core/peers/peer-meter.ts";
 import { ReplicationError } from "../error.ts";

@@ -4,7 +4,7 @@ import "@coppice/storage/dispose-symbols";
 import type { AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { abortable, checkAborted } from "@coppice/storage/basics";
-import type { LoginStatus } from "../core/client/own-credentials.ts";
+import type { LoginStatus } from "../client/protocol/own-credentials.ts";
 import { keptType } from "../core/group/kept-state.ts";
 import { checkFunction } from "../error.ts";
 import { type OptionNames, type SignalOptions, checkNames, checkSignal, invalid } from "../option-checks.ts";

@@ -3,7 +3,7 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import { type Domains, type GroupId, type NodeRecord, encodeGroupId } from "@coppice/storage";
 import { abortable, checkAborted } from "@coppice/storage/basics";
 import type { ReadLevel } from "../core/sync/member-reads.ts";
-import type { LoginStatus } from "../core/client/own-credentials.ts";
+import type { LoginStatus } from "../client/protocol/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { SignalOptions } from "../option-checks.ts";
 import { GroupHost, checkLoaded } from "../replica/group-host.ts";

@@ -1,8 +1,8 @@
 // Runs checks on a node's own writes, so that they fail before a server sees them.
 import { isEqualValue } from "@coppice/crdt";
 import { validateChecks } from "../access/checks.ts";
-import { type Check, reasonOf } from "../core/permissions/check.ts";
-import type { User } from "../core/permissions/rules.ts";
+import { type Check, reasonOf } from "../access/permissions/check.ts";
+import type { User } from "../access/permissions/rules.ts";
 import { selectionOf } from "../core/directory/selections.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { ReplicationError } from "../error.ts";

@@ -1,6 +1,6 @@
 import { type BaseGroupStorage, type GroupId, encodeGroupId } from "@coppice/storage";
 import type { Core } from "../core/core.ts";
-import { roundPrefix } from "../core/group/set-aside-writes.ts";
+import { roundPrefix } from "../client/rebase/set-aside-writes.ts";
 import { findSuperseded } from "../replica/superseded.ts";
 import type { SetAside } from "./set-aside.ts";
 

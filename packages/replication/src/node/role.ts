@@ -2,7 +2,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import type { ReadLevel } from "../core/sync/member-reads.ts";
-import type { LoginStatus } from "../core/client/own-credentials.ts";
+import type { LoginStatus } from "../client/protocol/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { SignalOptions } from "../option-checks.ts";
 import type { GroupHost, HostEnvironment } from "../replica/group-host.ts";

@@ -4,7 +4,7 @@ import type { Origin } from "../core/group/changes.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { spansRestore } from "../core/group/restored-epoch.ts";
 import { writeNumber } from "../core/group/write-ids.ts";
-import type { Part, WriteNote } from "../core/group/write-notes.ts";
+import type { Part, WriteNote } from "../client/rebase/write-notes.ts";
 import type { GroupHost } from "./group-host.ts";
 import { Presence } from "./presence.ts";
 import { Replica } from "./replica.ts";

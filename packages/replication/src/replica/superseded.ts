@@ -2,7 +2,7 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, type BaseGroupStorage, type SupersededState } from "@coppice/storage";
 import { decodeJson } from "../bytes.ts";
 import { keptBody, keptType } from "../core/group/kept-state.ts";
-import { type SetAsideWrite, openWrite, roundPrefix } from "../core/group/set-aside-writes.ts";
+import { type SetAsideWrite, openWrite, roundPrefix } from "../client/rebase/set-aside-writes.ts";
 import { ReplicationError } from "../error.ts";
 
 /**

@@ -2,8 +2,8 @@
 import { type StorageBackend, StorageError } from "@coppice/storage";
 import { whenAborted } from "@coppice/storage/basics";
 import { claimOf } from "../client/claim.ts";
-import type { ServerLink } from "../core/client/link.ts";
-import { CHANGING } from "../core/client/writes/authors.ts";
+import type { ServerLink } from "../client/protocol/link.ts";
+import { CHANGING } from "../client/protocol/writes/authors.ts";
 import { type BaseNode, openRole, roleOf } from "../node/base-node.ts";
 import type { NodeKind, NodeOptions } from "../node/node-options.ts";
 import type { Notice } from "../node/settings.ts";

@@ -12,7 +12,7 @@ import {
 import { whenAborted } from "@coppice/storage/basics";
 import type { LoadedGroup } from "../core/group/changes.ts";
 import type { Issued } from "../core/group/incarnation.ts";
-import { WRITE_NOTE } from "../core/group/write-notes.ts";
+import { WRITE_NOTE } from "../client/rebase/write-notes.ts";
 import { unknownType } from "../core/group/unknown-type.ts";
 import { ReplicationError, closed } from "../error.ts";
 import type { Driver } from "../node/driver.ts";

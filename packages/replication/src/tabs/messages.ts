@@ -13,8 +13,8 @@
  */
 import { type Actor, type TimeShift, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupMeta, StorageError } from "@coppice/storage";
-import type { LoginStatus } from "../core/client/own-credentials.ts";
-import type { WriteNote } from "../core/group/write-notes.ts";
+import type { LoginStatus } from "../client/protocol/own-credentials.ts";
+import type { WriteNote } from "../client/rebase/write-notes.ts";
 import type { Arrival } from "../core/sync/awaited-restores.ts";
 import type { Level } from "../core/wire/messages.ts";
 import { copyMeta } from "../core/group/copy-meta.ts";

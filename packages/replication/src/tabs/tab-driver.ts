@@ -6,7 +6,7 @@ import { eventsOfAll } from "../core/events/run-parts.ts";
 import { decodeRuns } from "../core/events/run.ts";
 import { keptBody } from "../core/group/kept-state.ts";
 import { writeNumber } from "../core/group/write-ids.ts";
-import { recordOf } from "../core/group/write-notes.ts";
+import { recordOf } from "../client/rebase/write-notes.ts";
 import { Driver, type DriverHooks, type DriverParts } from "../node/driver.ts";
 import type { SaveFacts } from "../node/role.ts";
 import { invalid } from "../option-checks.ts";

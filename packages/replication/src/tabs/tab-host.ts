@@ -4,7 +4,7 @@ import { abortable } from "@coppice/storage/basics";
 import type { Issued } from "../core/group/incarnation.ts";
 import { refusal } from "../core/sync/acknowledgements.ts";
 import { writeNumber } from "../core/group/write-ids.ts";
-import type { Outcome } from "../core/group/write-notes.ts";
+import type { Outcome } from "../client/rebase/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";

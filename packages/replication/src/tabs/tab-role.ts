@@ -2,7 +2,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
-import type { LoginStatus } from "../core/client/own-credentials.ts";
+import type { LoginStatus } from "../client/protocol/own-credentials.ts";
 import type { Group } from "../core/directory/group.ts";
 import { LocalRole } from "../node/local-role.ts";
 import type { Lag, PeerStatus } from "../node/node-reports.ts";

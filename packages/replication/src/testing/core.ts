@@ -1,8 +1,8 @@
 // The core without a node around it, for simulations that drive it themselves.
 import type { CoreEffects as Effects } from "../core/core-options.ts";
-export { ClientProtocol } from "../core/serving/protocol.ts";
-export { WriteGuard } from "../core/serving/write-guard.ts";
-export type { OwnLevel } from "../core/client/own-levels.ts";
+export { ClientProtocol } from "../serving/protocol.ts";
+export { WriteGuard } from "../serving/write-guard.ts";
+export type { OwnLevel } from "../core/own-levels.ts";
 export { nodeBytes } from "../core/node-name.ts";
 export { Core, type CoreOptions } from "./joined-core.ts";
 export { addDigest, equalDigest, formatDigest } from "../core/group/digest.ts";
@@ -19,7 +19,7 @@ export { GroupTransaction } from "../core/events/group-transaction.ts";
 export { RunBuilder } from "../core/events/run-builder.ts";
 export { recoverVector } from "../core/wire/vector-sketch.ts";
 export { markProcess, markRecounting } from "../core/group/actor-layout.ts";
-export { retrySoon } from "../core/client/writes/group-writes.ts";
+export { retrySoon } from "../client/protocol/writes/group-writes.ts";
 export { writeNumber } from "../core/group/write-ids.ts";
 export { Sketch } from "../core/wire/sketch.ts";
 

@@ -22,9 +22,9 @@ import { NOTHING_PENDING, type PendingBuffer, keepWaiting } from "./pending.ts";
 import { type Run, RunWalk, decodeRuns } from "../events/run.ts";
 import { type RunEvent, bytesInRun, eventsOfAll, prefixOf } from "../events/run-parts.ts";
 import { decodeAhead, upcomingDeltas } from "../events/upcoming.ts";
-import { Rebase, type RebaseRequest } from "./rebase.ts";
+import { Rebase, type RebaseRequest } from "../../client/rebase/rebase.ts";
 import { RecentRuns } from "./recent-runs.ts";
-import type { WriteNote } from "./write-notes.ts";
+import type { WriteNote } from "../../client/rebase/write-notes.ts";
 import { type Unacknowledged, earliest, unacknowledged } from "./unacknowledged.ts";
 
 /** What an engine is given by its node. */

@@ -3,9 +3,9 @@ import type { CausalPast } from "./causal-past.ts";
 import { GroupTransaction } from "../events/group-transaction.ts";
 import type { IncarnationEnvironment, Incarnation } from "./incarnation.ts";
 import type { RunBuilder, RunBuilders } from "../events/run-builder.ts";
-import { writePart } from "./rebase.ts";
+import { writePart } from "../../client/rebase/rebase.ts";
 import type { Run } from "../events/run.ts";
-import type { WriteNote } from "./write-notes.ts";
+import type { WriteNote } from "../../client/rebase/write-notes.ts";
 
 /** What a group needs of its node to write. */
 export interface WriterEnvironment extends IncarnationEnvironment {

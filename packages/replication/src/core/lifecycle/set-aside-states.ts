@@ -1,7 +1,7 @@
 // Stores the states that are set aside, each with the list of its writes.
 import type { GroupSnapshot } from "@coppice/storage";
-import type { Rebase } from "../group/rebase.ts";
-import { type SetAsideWrite, roundNote } from "../group/set-aside-writes.ts";
+import type { Rebase } from "../../client/rebase/rebase.ts";
+import { type SetAsideWrite, roundNote } from "../../client/rebase/set-aside-writes.ts";
 import { HeldWrites } from "../group/write-ids.ts";
 import type { CommitPipeline } from "./commit-pipeline.ts";
 

@@ -6,7 +6,7 @@ import type { StepQueue } from "../steps.ts";
 import type { Counts } from "../counts.ts";
 import type { Group } from "../directory/group.ts";
 import type { GroupDirectory } from "../directory/group-directory.ts";
-import type { WriteNotes } from "../group/write-notes.ts";
+import type { WriteNotes } from "../../client/rebase/write-notes.ts";
 import type { Limits } from "../limits.ts";
 import type { Feature } from "../wire/features.ts";
 import type { GroupRef, Relayed } from "../wire/messages.ts";

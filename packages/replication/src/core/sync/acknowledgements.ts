@@ -7,7 +7,7 @@ import { type Group, refOf } from "../directory/group.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import { spansRestore } from "../group/restored-epoch.ts";
 import { HeldWrites, holdsWrite, seqUnder } from "../group/write-ids.ts";
-import { deletedIn } from "../group/write-notes.ts";
+import { deletedIn } from "../../client/rebase/write-notes.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import type { Ack, Events } from "../wire/messages.ts";
 import type { Peer } from "../peers/peer.ts";

@@ -1,0 +1,275 @@
+// Finds what must travel with a part of a transaction. See "Transactions" in `docs/reference/client-protocol.md`.
+import type { Dot, VersionVector } from "@coppice/crdt";
+import type { Group } from "../../../core/directory/group.ts";
+import { RunCollector, eventsOf } from "../../../core/events/run-parts.ts";
+import type { Run } from "../../../core/events/run.ts";
+import { spansRestore } from "../../../core/group/restored-epoch.ts";
+import { hasNumber, holdsNumber } from "../../../core/group/write-ids.ts";
+import { NO_EVENT, type WriteNote } from "../../rebase/write-notes.ts";
+import type { CoreEnvironment } from "../../../core/peers/core-environment.ts";
+import type { Peer } from "../../../core/peers/peer.ts";
+import type { AccessAnswer } from "../../../core/wire/messages.ts";
+import { isOwed } from "./deleted-writes.ts";
+
+/** For so many comparison intervals, five minutes by default, a transaction waits for a group that the server does not take. */
+const OBSTACLE_INTERVALS = 60;
+const GONE = "a group of its transaction was deleted or restored";
+
+/** The runs of one message, in order, and their groups. */
+export type Bundle = Map<Run, Group>;
+
+export interface BundlesEnvironment {
+  readonly heartbeatMs: number;
+  readonly syncIntervalMs: number;
+  /**
+   * What must be sent of a group for the server to have one of its runs: only that run if it was sent before, and otherwise the
+   * waiting runs up to it, or as many as the window has. Undefined if the group is not waiting at a part.
+   */
+  through(group: Group, run: Run): readonly Run[] | undefined;
+  /** See `Retention.served`. */
+  served(key: string): VersionVector | undefined;
+  /** See `Retention.due`. */
+  readonly due: ReadonlySet<string>;
+  /** See `OwnEpochs.owes`. False for a guest, whose deletion ends only its own group and is never sent. */
+  owesEpoch(group: Group): boolean;
+  /** Whether the server has answered that the user may delete a group, takes bundles, and has not refused the deletion. */
+  mayDelete(group: Group): boolean;
+  resume(group: Group): void;
+  /** The next run can never be sent as it is. */
+  blocked(server: Peer, group: Group): void;
+}
+
+export class Bundles {
+  /** Groups whose next run waits for a confirmation in another group. */
+  readonly held: Set<Group> = new Set();
+  readonly #core: CoreEnvironment;
+  readonly #environment: BundlesEnvironment;
+  /** Why the server has not taken the writes to a group on this link, by key. */
+  readonly #obstacles = new Map<string, string>();
+  /** Groups that the server may serve only after others were released, so that no part may wait for them. */
+  readonly #unselected = new Set<string>();
+  /** Parts that do not fit into one message. */
+  readonly #divided = new WeakSet<Run>();
+  readonly #waitingSince = new WeakMap<object, number>();
+  /** The same for the waits of and for a deletion, which start again with each link. */
+  #deletingSince = new WeakMap<object, number>();
+
+  constructor(core: CoreEnvironment, environment: BundlesEnvironment) {
+    this.#core = core;
+    this.#environment = environment;
+  }
+
+  linkUp(): void {
+    this.#obstacles.clear();
+    this.#unselected.clear();
+    this.#deletingSince = new WeakMap();
+  }
+
+  onAccess(key: string, answer: AccessAnswer): void {
+    if (answer === "full") this.#unselected.add(key);
+    else this.#unselected.delete(key);
+    if (answer === "unavailable") this.obstruct(key, "the server does not serve a group of its transaction");
+  }
+
+  obstruct(key: string, reason: string): void {
+    this.#obstacles.set(key, reason);
+  }
+
+  /**
+   * The user has deleted a group without the rows that were moved out of it. So the deletion `waits` for these moves, and `fails`
+   * with any of them.
+   */
+  fateOf(group: Group, seen: Set<Group> = new Set()): "waits" | "fails" | undefined {
+    if (!this.#environment.owesEpoch(group) || seen.has(group)) return undefined;
+    seen.add(group);
+    const { notes, groups } = this.#core;
+    const ties = this.#tiesOf(group);
+    const fates = ties.flatMap((tie) =>
+      notes.partsOf(tie).map((part) => {
+        const [key, , number] = part;
+        const [other, note] = [groups.get(key), notes.ofPart(part)];
+        if (note?.omit === "aside") return "fails";
+        if (note?.isNeedless) return other && this.fateOf(other, seen);
+        if (this.#environment.due.has(key) || (other && isOwed(other, number))) return "waits";
+        return holdsNumber(other?.vector ?? [], number) ? undefined : "fails";
+      }),
+    );
+    if (fates.includes("fails")) return "fails";
+    if (!fates.includes("waits")) return undefined;
+    // A move may stand behind a write to the group's next epoch, which waits for the deletion.
+    const ms = 2 * OBSTACLE_INTERVALS * this.#environment.syncIntervalMs;
+    return this.#environment.mayDelete(group) && this.#hasWaited(ties[0] as WriteNote, ms, this.#deletingSince)
+      ? "fails"
+      : "waits";
+  }
+
+  /** The transactions that are tied to a deletion, and the moves out of its group that a restored server may have lost. */
+  #tiesOf(group: Pick<Group, "key">): WriteNote[] {
+    const { notes } = this.#core;
+    const mayBeLost = (note: WriteNote): boolean =>
+      notes.partsOf(note).some((part) => this.#environment.due.has(part[0]) || notes.ofPart(part)?.wasLost);
+    return [...notes.in(group).values()].filter(
+      (note) => note.isNeedless && note.omit !== "void" && (note.isTied || (note.removes && mayBeLost(note))),
+    );
+  }
+
+  /** Whether a run may have to travel with all moves out of a deleted group. */
+  isTied(group: Group, run: Run): boolean {
+    const { notes } = this.#core;
+    return this.noteOf(group, run)?.parts?.some((part) => notes.ofPart(part)?.isTied) === true;
+  }
+
+  /** Whether a group's deletion must not travel alone. */
+  withholds(group: Group): boolean {
+    return this.fateOf(group) === "fails" || this.#takesAlong(group);
+  }
+
+  #takesAlong(group: Group): boolean {
+    return this.fateOf(group) === "waits" && this.#environment.mayDelete(group);
+  }
+
+  /** The note of a run's first event. */
+  noteOf(group: Group, run: Run): WriteNote | undefined {
+    const note = this.#core.notes.of(group, firstOf(run));
+    return note?.trace === run.actor ? undefined : note;
+  }
+
+  /** Divides a run so that each part of a transaction, and each omitted write, is a run of its own. */
+  isolate(group: Group, run: Run): readonly Run[] {
+    const { notes } = this.#core;
+    const isAlone = (seq: number): boolean => {
+      const note = notes.of(group, { actor: run.actor, seq });
+      return (note?.parts ?? note?.omit) !== undefined;
+    };
+    let seq = run.count > 1 && notes.in(group).size > 0 ? run.lastSeq : 0;
+    while (seq >= run.firstSeq && !isAlone(seq)) seq--;
+    if (seq < run.firstSeq) return [run];
+    const collector = new RunCollector(Number.POSITIVE_INFINITY);
+    const runs: Run[] = [];
+    for (const event of eventsOf(run)) {
+      if (isAlone(event.seq) || isAlone(event.seq - 1)) runs.push(...collector.take());
+      collector.add(event);
+    }
+    return [...runs, ...collector.take()];
+  }
+
+  /**
+   * The message for a part that is next in its group; undefined while it must wait. Tabs can put two transactions into two groups
+   * in opposite orders. Then every group waits at a part, and the message takes all of them. `deleted` receives the groups
+   * whose deletions go with it.
+   */
+  gather(server: Peer, group: Group, run: Run, deleted: Set<Group>): Bundle | undefined {
+    const bundle: Bundle = new Map([[run, group]]);
+    if (!server.features.has("bundle") || this.#divided.has(run)) {
+      if (!this.#mayGoAlone(server, group, run)) return undefined;
+      this.#core.notes.add(group, firstOf(run), { wentAlone: true });
+      return bundle;
+    }
+    const seen = new Set<unknown>();
+    let bytes = 0;
+    for (const [each, owner] of bundle) {
+      bytes += each.bytes.length + (owner.engine?.messageHeadBytes ?? 0);
+      const parts = this.#partsOf(owner, each);
+      if (seen.has(parts)) continue;
+      seen.add(parts);
+      const open = this.#unconfirmed(server, owner, each, deleted, seen);
+      if (open === undefined) return undefined;
+      for (const [part, other] of open) {
+        const runs = bundle.has(part) ? [part] : this.#environment.through(other, part);
+        if (runs === undefined) return undefined;
+        if (!runs.includes(part)) bytes = Number.POSITIVE_INFINITY;
+        for (const needed of runs) bundle.set(needed, other);
+      }
+    }
+    if (bytes <= server.sentBytesMax) return bundle;
+    for (const [each, owner] of bundle) {
+      this.#divided.add(each);
+      if (owner !== group) this.#environment.resume(owner);
+    }
+    deleted.clear();
+    return this.gather(server, group, run, deleted);
+  }
+
+  /** A part that removes rows waits for the confirmation of those that remove none, so that a refused move keeps its row. */
+  #mayGoAlone(server: Peer, group: Group, run: Run): boolean {
+    if (!this.noteOf(group, run)?.removes) return true;
+    const open = this.#unconfirmed(server, group, run, new Set(), new Set());
+    if (open === undefined) return false;
+    if ([...open].every(([part, other]) => this.noteOf(other, part)?.removes)) return true;
+    this.held.add(group);
+    // Two moves from different tabs may wait for each other.
+    return this.#hasWaited(run, 2 * OBSTACLE_INTERVALS * this.#environment.syncIntervalMs);
+  }
+
+  #partsOf(group: Group, run: Run): NonNullable<WriteNote["parts"]> {
+    return this.#core.notes.partsOf(this.noteOf(group, run));
+  }
+
+  /** The parts of a run's transaction that the server lacks. Undefined if that is not known yet, or if the run is now omitted. */
+  #unconfirmed(server: Peer, owner: Group, run: Run, deleted: Set<Group>, seen: Set<unknown>): Bundle | undefined {
+    const { notes, groups } = this.#core;
+    const { heartbeatMs, syncIntervalMs } = this.#environment;
+    const omit = (note: WriteNote): undefined => {
+      notes.add(owner, firstOf(run), note);
+      this.#environment.blocked(server, owner);
+    };
+    const open: Bundle = new Map();
+    const wasLost = this.noteOf(owner, run)?.wasLost;
+    const parts = [...this.#partsOf(owner, run)];
+    for (const each of parts) {
+      const [key, epoch, number] = each;
+      const [group, note] = [groups.get(key), notes.ofPart(each)];
+      // The deletion was rolled back, or overridden by a restore. A guest's has ended only its own group, so that does not matter.
+      const isBack = number === NO_EVENT && group && (group.epoch < epoch || spansRestore(epoch, group.epoch));
+      if (isBack && !this.#core.unseen.isGuest?.(owner)) return omit({ omit: "aside", reason: GONE });
+      // The server may refuse the deletion of the part's group.
+      const isDeleting = note?.isNeedless && !note.omit && group && this.#environment.owesEpoch(group);
+      if (isDeleting && !deleted.has(group)) {
+        if (this.#takesAlong(group)) deleted.add(group);
+        else if (!this.#hasWaited(run, OBSTACLE_INTERVALS * syncIntervalMs, this.#deletingSince)) return undefined;
+        // The deletion may yet be rolled back, and only a part of the transaction would then count.
+        else return omit({ omit: "aside", reason: GONE });
+      }
+      // If the deletion is rolled back, no move out of the group can count. If not, one may still depend on another.
+      if ((note?.isTied || deleted.has(group as Group)) && !seen.has(key)) {
+        seen.add(key);
+        parts.push(...this.#tiesOf({ key }).flatMap((tie) => notes.partsOf(tie)));
+      }
+      if (note?.isNeedless || this.#unselected.has(key)) continue;
+      if (note?.omit !== undefined) return omit({ omit: note.omit, reason: note.reason });
+      if (group?.hasJournalTail && group.phase !== "failed") {
+        this.#core.load(group, () => this.#environment.resume(owner));
+        return undefined;
+      }
+      // The epoch does not matter: a new device's first writes pass into the server's epoch, and a restored state may have the part.
+      const runs = group?.engine?.ownRuns() ?? [];
+      const part = runs.find((each) => hasNumber(each, number));
+      if (group !== undefined && part !== undefined) {
+        const reason = this.#obstacles.get(key);
+        if (reason !== undefined && this.#hasWaited(runs[0] ?? part, OBSTACLE_INTERVALS * syncIntervalMs))
+          return omit({ omit: "aside", reason });
+        open.set(part, group);
+        continue;
+      }
+      // A server that has lost one part may have lost the others, although it has confirmed them.
+      const held = wasLost ? this.#environment.served(key) : (group?.vector ?? []);
+      if (held === undefined) return undefined;
+      if (holdsNumber(held, number)) continue;
+      // A new leader takes the groups of a tab one by one.
+      if (!this.#hasWaited(run, heartbeatMs)) return undefined;
+      return omit({ omit: "aside", reason: GONE });
+    }
+    return open;
+  }
+
+  #hasWaited(waiter: object, ms: number, starts = this.#waitingSince): boolean {
+    const now = this.#core.now();
+    const since = starts.get(waiter) ?? now;
+    starts.set(waiter, since);
+    return now - since >= ms;
+  }
+}
+
+function firstOf({ actor, firstSeq }: Run): Dot {
+  return { actor, seq: firstSeq };
+}

@@ -1,0 +1,453 @@
+// Keeps the usage of each account, and holds it to its budget.
+import { type AnyNestableType, Growth, onlyRemoves, rebaserOf } from "@coppice/crdt";
+import type { AccessControl } from "../../access/access-control.ts";
+import { eventsOf } from "../../core/events/run-parts.ts";
+import type { Run } from "../../core/events/run.ts";
+import type { GroupEngine } from "../../core/group/engine.ts";
+import type { User } from "../../access/permissions/rules.ts";
+import type { Budgets, Lack } from "../budgets.ts";
+import type { Client, WaitingMessage } from "../client.ts";
+import { isBuiltIn } from "../group-sizes.ts";
+import type { Objection, WriteGuard, WrittenEvent } from "../write-guard.ts";
+import type { Events } from "../../core/wire/messages.ts";
+import type { MemberProtocol } from "../../core/member-protocol.ts";
+import { ReplicationError } from "../../error.ts";
+import type { Fleet } from "../../member/fleet.ts";
+import type { Driver } from "../../node/driver.ts";
+import type { PeerId } from "../../transport.ts";
+import { type Account, GROUP_BYTES } from "./account.ts";
+import { automergeMemory } from "./automerge-memory.ts";
+import { heapBytesMax } from "./heap.ts";
+import { Imports } from "./imports.ts";
+import { Ledger } from "./ledger.ts";
+import { LinkMemory } from "./link-memory.ts";
+import { MemoryGuard, encodedBytes } from "./memory-guard.ts";
+import { PresenceMemory } from "./presence-memory.ts";
+import { TimeShares } from "./time-shares.ts";
+import { EXPANSION_MAX, deltaMemory, isAutomerge, isYjs, yjsMemory } from "./write-memory.ts";
+
+const GROUPS_MAX = 250_000;
+const CONNECTIONS_MAX = 5000;
+/** Usage is saved within a second once it has changed by this part of the budget. */
+const UNSAVED_PART = 1 / 256;
+/** A recount that takes over a few milliseconds is not repeated for this many times as long. */
+const RECOUNT_REST = 20;
+const RECOUNT_FREE_MS = 5;
+/** What one write may take of the heap. */
+const WRITE_PART = 1 / 4;
+/** And the updates that wait in documents, since one small update can release them all. */
+const WAITING_PART = 1 / 8;
+/** A change of Automerge counts with its size, or with its memory divided by this. Typed text gives about the same. */
+const MEMORY_PER_BYTE = 128;
+/** A decoded state vector of Yjs takes this multiple of its size. */
+const VECTOR_EXPANSION = 16;
+const NOTICE_MS = 10_000;
+const NO_MEMORY: Objection = {
+  cause: "unavailable",
+  reason: "the server is short of memory, and this account has much data in it; delete data or try again later",
+};
+
+const TOO_MANY: Objection = { cause: "unavailable", reason: "the writes have too many parts for the server's memory" };
+
+const MEMORY_OF = {
+  yjs: yjsMemory,
+  "yjs-vector": ({ length }: Uint8Array): number => VECTOR_EXPANSION * length,
+  automerge: automergeMemory,
+};
+
+export type DocumentBytes = "yjs" | "yjs-vector" | "automerge";
+
+export interface AccountsEnvironment {
+  readonly access: AccessControl;
+  readonly members: MemberProtocol;
+  readonly guard: WriteGuard;
+  readonly fleet: Fleet | undefined;
+}
+
+interface Usage extends Pick<Account, "bytes" | "groups" | "connections" | "watchers"> {
+  readonly user: string;
+  readonly keptBytes: number;
+}
+
+/** A user's share of a group is what the user has added to it, and at most its size; see {@link weight} for Automerge. */
+export class Accounts implements Budgets {
+  readonly ledger: Ledger;
+  readonly memory: MemoryGuard;
+  readonly heapBytesMax: number = heapBytesMax();
+  readonly #driver: Driver;
+  readonly #environment: AccountsEnvironment;
+  readonly #linkMemory = new LinkMemory((client) => this.#clientOf(client.id) === client);
+  readonly #presence = new PresenceMemory();
+  readonly #waitingBytes = new Map<string, number>();
+  readonly #time = new TimeShares();
+  readonly #links = new Map<PeerId, Set<Account>>();
+  readonly #imports: Imports;
+  #noticedAt = -Infinity;
+
+  constructor(driver: Driver, environment: AccountsEnvironment) {
+    this.#driver = driver;
+    this.#environment = environment;
+    this.#imports = new Imports(driver, () => this);
+    this.memory = new MemoryGuard(driver.core);
+    this.ledger = new Ledger(driver, environment.fleet, (account, key) => this.#recount(account, key, false));
+  }
+
+  #bytesMax({ budget }: User): number {
+    return budget?.bytesMax ?? this.#driver.options.limits.userBytesMax;
+  }
+
+  #isHalfFull(user: User, account: Account, bytes: number): boolean {
+    return 2 * (account.bytes + bytes) > this.#bytesMax(user) || 2 * account.groups >= groupsMax(user);
+  }
+
+  #fits(memoryBytes: number): boolean {
+    return memoryBytes <= WRITE_PART * this.heapBytesMax;
+  }
+
+  isTight(user: User, key: string, bytes: number): boolean {
+    const account = this.ledger.of(user.id);
+    return (
+      isAutomerge(this.#driver.core.groups.get(key)?.typeName) ||
+      this.#isHalfFull(user, account, bytes) ||
+      this.memory.isFull(account, key, bytes) ||
+      !this.#fits(EXPANSION_MAX * bytes)
+    );
+  }
+
+  admission(user: User, engine: GroupEngine): (event: WrittenEvent) => Objection | undefined {
+    let measure: ReturnType<typeof growthOf> | undefined;
+    let [total, encoded, decoded] = [0, 0, 0];
+    return (event) => {
+      const [{ delta }, { type, key }] = [event, engine];
+      const isSmall = this.#fits(EXPANSION_MAX * (encoded += delta.length)) && !isAutomerge(type.name);
+      const own = isSmall ? 0 : deltaMemory(type, delta);
+      if (!this.#fits(own)) return tooComplex(isBuiltIn(type));
+      // Nothing is wrong with this event. It is sent again once the earlier ones are applied.
+      if (!this.#fits((decoded += own))) return TOO_MANY;
+      const isFull = this.memory.isFull(this.ledger.of(user.id), key, total + weight(type.name, delta, () => own));
+      // A deletion in Yjs splits items, and so may take memory.
+      if (isFull && isYjs(type)) return NO_MEMORY;
+      if (rebaserOf(type)?.onlyDeletes?.(delta) === true) return undefined;
+      // Measuring would take the memory.
+      if (isFull) return onlyRemoves(engine.state, delta, event) ? undefined : NO_MEMORY;
+      if (this.#isHalfFull(user, this.ledger.of(user.id), total + delta.length)) measure ??= growthOf(engine);
+      const added = measure?.(event) ?? delta.length;
+      total += added;
+      return (added > 0 && total > 0) || engine.isEmpty ? this.judge(user, engine, total) : undefined;
+    };
+  }
+
+  judgeTogether(runs: readonly (readonly [GroupEngine, Run])[]): Lack | undefined {
+    const isSmall = this.#fits(EXPANSION_MAX * runs.reduce((sum, [, { bytes }]) => sum + bytes.length, 0));
+    if (isSmall && !runs.some(([{ typeName }]) => isAutomerge(typeName))) return undefined;
+    let decoded = 0;
+    for (const [{ type }, run] of runs) for (const { delta } of eventsOf(run)) decoded += deltaMemory(type, delta);
+    return this.#fits(decoded) ? undefined : tooComplex(runs.every(([{ type }]) => isBuiltIn(type)));
+  }
+
+  /** The objection to decoding a message of an editor, or the body of a request. */
+  judgeDecoding(format: DocumentBytes, bytes: Uint8Array): Objection | undefined {
+    if (format === "yjs" && this.#fits(EXPANSION_MAX * bytes.length)) return undefined;
+    return this.#fits(MEMORY_OF[format](bytes)) ? undefined : tooComplex(false);
+  }
+
+  /** The objection to the memory that an update of a document from HTTP or an editor takes. */
+  judgeUpdate(user: User, { type, key }: GroupEngine, update: Uint8Array): Objection | undefined {
+    // An editor that has nothing to add sends two zeros.
+    if (update.length <= 2) return undefined;
+    const objection = this.judgeDecoding(isYjs(type) ? "yjs" : "automerge", update);
+    if (objection !== undefined) return objection;
+    const bytes = weight(type.name, update, automergeMemory);
+    return this.memory.isFull(this.ledger.of(user.id), key, bytes) ? NO_MEMORY : undefined;
+  }
+
+  buildsAhead(user: User, message: Events, write: () => void): boolean {
+    return this.#imports.buildEvents(user, message, write);
+  }
+
+  /** Whether there is room for an update of Yjs that is built before it is judged. */
+  mayBuild(user: User, key: string, update: Uint8Array): boolean {
+    const account = this.ledger.of(user.id);
+    if (account.bytes + update.length > this.#bytesMax(user)) return false;
+    return !this.memory.isFull(account, key, update.length) && this.judgeDecoding("yjs", update) === undefined;
+  }
+
+  /** Counts an update that waits in a document for others, until the result is called. Undefined if there is no room. */
+  holdWaiting(user: User, engine: GroupEngine, update: Uint8Array): (() => void) | undefined {
+    const { length } = update;
+    const bytes = GROUP_BYTES + MEMORY_OF[isYjs(engine.type) ? "yjs" : "automerge"](update);
+    const held = this.#waitingBytes.get(user.id) ?? 0;
+    if (held > 0 && held + bytes > WAITING_PART * this.heapBytesMax) return undefined;
+    this.#waitingBytes.set(user.id, held + bytes);
+    return () => {
+      const left = (this.#waitingBytes.get(user.id) ?? 0) - bytes;
+      if (left > 0) this.#waitingBytes.set(user.id, left);
+      else this.#waitingBytes.delete(user.id);
+      // Yjs applies it as a part of the update that it has waited for, whose author pays only for that.
+      if (isYjs(engine.type)) this.charge(user, engine, length);
+    };
+  }
+
+  mayBePresent(user: User, name: string, bytes: number): boolean {
+    return this.#presence.admits(user.id, name, bytes, performance.now());
+  }
+
+  mayCreate(user: User): boolean {
+    const account = this.ledger.of(user.id);
+    if (this.memory.hasManyRecords(account)) return false;
+    account.created++;
+    return true;
+  }
+
+  /** The objection to making a group so much larger. */
+  judge(user: User, engine: GroupEngine, bytes: number): Objection | undefined {
+    const account = this.ledger.of(user.id);
+    if (this.memory.isFull(account, engine.key, bytes)) return NO_MEMORY;
+    const lack = (): string | undefined => {
+      if (account.bytes + bytes > this.#bytesMax(user)) return `${this.#bytesMax(user)} bytes`;
+      return account.groups >= groupsMax(user) && !account.shares.has(engine.key)
+        ? `${groupsMax(user)} groups`
+        : undefined;
+    };
+    if (lack() === undefined) return undefined;
+    const startedAt = performance.now();
+    if (startedAt >= account.recountAt) {
+      for (const key of account.shares.keys()) this.#recount(account, key, true);
+      account.recountAt = startedAt + RECOUNT_REST * (performance.now() - startedAt - RECOUNT_FREE_MS);
+    }
+    this.ledger.touch(account, true);
+    if (lack() === undefined) return undefined;
+    this.ledger.searchDeleted(account);
+    const reason = `the account would exceed its budget of ${lack()}; delete data to make room`;
+    // A write that waited would hold up the deletions behind it. Only built-in types can set it aside.
+    if (isBuiltIn(engine.type)) return { cause: "invalid", reason };
+    const bytesMax = Math.floor(engine.bytes + this.#bytesMax(user) - account.bytes);
+    return {
+      cause: "unavailable",
+      reason,
+      bytesMax: bytesMax > 0 && bytesMax < engine.bytes + bytes ? bytesMax : undefined,
+    };
+  }
+
+  /** Overwrites and other people's deletions may have made a group smaller than a share of it. */
+  #recount(account: Account, key: string, isExact: boolean): void {
+    const share = account.shares.get(key);
+    if (share === undefined || key.startsWith(" ")) return;
+    const { groups } = this.#driver.core;
+    const phase = groups.view(key)?.phase;
+    if (phase === "deleted" || (phase === undefined && this.#environment.fleet === undefined))
+      return account.add(key, -share);
+    const engine = phase === "active" ? groups.get(key)?.engine : undefined;
+    if (engine === undefined) return;
+    // The size lacks writes over HTTP and from editors until they are taken for a commit, which may wait for an earlier one.
+    if (GROUP_BYTES + engine.bytes < share) engine.putBack(engine.takeFresh());
+    const isMeasured = isExact && engine.bytes < 4 * share;
+    let size = engine.bytes;
+    if (!isAutomerge(engine.typeName)) size = isMeasured ? this.#environment.guard.sizes.measure(engine) : size;
+    else if (isMeasured || GROUP_BYTES + size < share) {
+      // The saved document follows a version byte.
+      const saved = engine.snapshot()?.body.subarray(1);
+      size = saved === undefined ? share : weight(engine.typeName, saved, automergeMemory);
+    }
+    account.add(key, Math.min(0, GROUP_BYTES + size - share));
+  }
+
+  chargeRun(user: User, engine: GroupEngine, run: Run): void {
+    if (engine.vector.covers(run.actor, run.lastSeq)) return;
+    if (!isAutomerge(engine.typeName)) return this.charge(user, engine, run.bytes.length, () => eventsOf(run));
+    let bytes = 0;
+    for (const { actor, seq, delta } of eventsOf(run))
+      if (!engine.vector.covers(actor, seq))
+        bytes += weight(engine.typeName, delta, () => deltaMemory(engine.type, delta));
+    this.charge(user, engine, bytes);
+  }
+
+  chargeUpdate(user: User, engine: GroupEngine, update: Uint8Array): void {
+    this.charge(user, engine, weight(engine.typeName, update, automergeMemory));
+  }
+
+  /** Above half of the budget, `events` that are not applied yet count with what they add, less what they replace. */
+  charge(user: User, engine: GroupEngine, bytes: number, events?: () => Iterable<WrittenEvent>): void {
+    const account = this.ledger.of(user.id);
+    let added = bytes;
+    if (events !== undefined && this.#isHalfFull(user, account, bytes)) {
+      const measure = growthOf(engine);
+      added = 0;
+      for (const event of events()) if (!engine.vector.covers(event.actor, event.seq)) added += measure(event);
+    }
+    const share = account.shares.get(engine.key) ?? 0;
+    account.add(engine.key, Math.max(GROUP_BYTES, (share || GROUP_BYTES) + added) - share);
+    const unsaved = Math.max(account.unsavedBytes / this.#bytesMax(user), account.unsaved.size / groupsMax(user));
+    this.ledger.touch(account, unsaved > UNSAVED_PART);
+  }
+
+  deleted(user: User, key: string): void {
+    const account = this.ledger.of(user.id);
+    account.add(key, -Infinity);
+    this.ledger.touch(account, this.#environment.fleet !== undefined);
+  }
+
+  /** Whether the heap is short, and much of it is this user's. */
+  fillsMemory(user: User): boolean {
+    return this.memory.isFilledBy(this.ledger.of(user.id));
+  }
+
+  mayLoad(user: User, key: string): boolean {
+    return this.memory.mayLoad(this.ledger.of(user.id), key);
+  }
+
+  mayRespond(user: User, client: Client, key: string): boolean {
+    const group = this.#driver.core.groups.get(key);
+    const bytes = group === undefined ? 0 : encodedBytes(group);
+    return this.#linkMemory.mayDownload(this.ledger.of(user.id), client, bytes) && this.mayLoad(user, key);
+  }
+
+  mustWait(user: User): boolean {
+    return this.#time.mustWait(user, this.ledger.of(user.id));
+  }
+
+  serving(user: User, client: Client): (held: readonly WaitingMessage[]) => void {
+    const account = this.ledger.of(user.id);
+    // One callback can deliver many frames, and each is to be paid for before the next.
+    this.#time.end();
+    this.#time.beginTask(user, account);
+    return (held) => {
+      if (this.#linkMemory.fits(account, client, held)) return;
+      const message = `the links of user ${JSON.stringify(user.id)} hold too much memory in open groups and unhandled messages`;
+      throw new ReplicationError("LIMIT_EXCEEDED", message);
+    };
+  }
+
+  /** Charges the time of the running callback, and of the promises that continue it. */
+  work(user: User): void {
+    this.#time.beginTask(user, this.ledger.of(user.id));
+  }
+
+  /** Begins to charge the handling of one message. False if the account has had its share of the time. */
+  mayWork(user: User): boolean {
+    this.#time.end();
+    if (this.mustWait(user)) return false;
+    this.work(user);
+    return true;
+  }
+
+  /** Resolves when the account has time for a request. False if too many wait for that already. */
+  async turn(user: User): Promise<boolean> {
+    const account = await this.ledger.read(user.id);
+    const turn = this.#time.waiting(account) < CONNECTIONS_MAX && this.#time.turn(user, account);
+    await turn;
+    this.work(user);
+    return turn !== false;
+  }
+
+  /** How many more bytes of results may be kept. */
+  keptRoom(user: User): number {
+    return (
+      (user.budget?.keptBytesMax ?? this.#bytesMax(user)) -
+      this.ledger.of(user.id).keptBytes(this.#driver.options.now())
+    );
+  }
+
+  keep(user: User, bytes: number): void {
+    const account = this.ledger.of(user.id);
+    account.keep(bytes, this.#driver.options.now());
+    this.ledger.touch(account, account.unsavedBytes > UNSAVED_PART * this.keptRoom(user));
+  }
+
+  /** The largest accounts that this server has in memory. */
+  usage(user: string | undefined, countMax: number): Usage[] {
+    const all = [...this.ledger.accounts.values()].filter(({ id }) => id === (user ?? id));
+    return all
+      .sort((a, b) => b.bytes - a.bytes)
+      .slice(0, countMax)
+      .map((account) => {
+        const { id, bytes, groups, connections, watchers } = account;
+        return {
+          user: id,
+          bytes,
+          groups,
+          connections,
+          watchers,
+          keptBytes: account.keptBytes(this.#driver.options.now()),
+        };
+      });
+  }
+
+  connectionsMax({ budget }: User): number {
+    return budget?.connectionsMax ?? CONNECTIONS_MAX;
+  }
+
+  /** Counts a client's link for a user. False if it has to wait for another connection to end. */
+  link(user: User, peer: PeerId): boolean {
+    const account = this.ledger.of(user.id);
+    const counted = this.#links.get(peer) ?? new Set();
+    if (counted.has(account) || this.#clientOf(peer) === undefined) return true;
+    if (account.connections < this.connectionsMax(user)) {
+      account.connections++;
+      this.#links.set(peer, counted.add(account));
+      return true;
+    }
+    // A recheck or another credential has brought another user, who must not wait with the rights of the former one.
+    const { clients } = this.#environment.members;
+    if (clients?.linked.get(peer)?.login.rights[0] !== undefined) clients.drop(peer);
+    if (performance.now() - this.#noticedAt < NOTICE_MS) return false;
+    this.#noticedAt = performance.now();
+    const message = `user ${JSON.stringify(user.id)} has ${account.connections} connections (budget.connectionsMax); further clients wait`;
+    this.#driver.notice("LIMIT_EXCEEDED", message, { peer });
+    return false;
+  }
+
+  /** Call when a link has ended. */
+  unlink(peer: PeerId): void {
+    if (this.#clientOf(peer) !== undefined) return;
+    this.#linkMemory.forget(peer);
+    for (const account of this.#links.get(peer) ?? []) account.connections--;
+    this.#links.delete(peer);
+  }
+
+  #clientOf(peer: PeerId): Client | undefined {
+    return this.#environment.members.clients?.linked.get(peer);
+  }
+}
+
+/** What a write counts in an account. */
+function weight(typeName: string, bytes: Uint8Array, memoryOf: (bytes: Uint8Array) => number): number {
+  if (!isAutomerge(typeName)) return bytes.length;
+  return Math.max(bytes.length, Math.ceil(Math.min(memoryOf(bytes), heapBytesMax()) / MEMORY_PER_BYTE));
+}
+
+/** Only built-in types can set a write aside. */
+function tooComplex(isFinal: boolean): Lack {
+  return {
+    cause: isFinal ? "invalid" : "unavailable",
+    reason: "the write has too many parts for the server's memory; divide it",
+  };
+}
+
+function groupsMax({ budget }: User): number {
+  return budget?.groupsMax ?? GROUPS_MAX;
+}
+
+/** Measuring encodes what an event touches. After so many bytes, further events count with their own size. */
+const MEASURED_BYTES_MAX = 16 * 1024 * 1024;
+
+function growthOf({ type, state }: GroupEngine): (event: WrittenEvent) => number {
+  const growth = isBuiltIn(type) ? new Growth(type as AnyNestableType, state) : undefined;
+  let encoded = 0;
+  return (event) => {
+    if (growth === undefined) return event.delta.length;
+    const most = onlyRemoves(state, event.delta, event) ? 0 : event.delta.length;
+    if (encoded > MEASURED_BYTES_MAX) return most;
+    const [before, after] = growth.apply(event.delta, event);
+    encoded += before + after;
+    return Math.min(most, after - before);
+  };
+}
+
+/** Undefined for a node without users. */
+export async function openAccounts(driver: Driver, environment: AccountsEnvironment): Promise<Accounts | undefined> {
+  if (driver.options.access === undefined && driver.options.clients === undefined) return undefined;
+  const accounts = new Accounts(driver, environment);
+  await accounts.ledger.open();
+  return accounts;
+}

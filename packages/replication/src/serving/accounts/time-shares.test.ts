@@ -1,0 +1,87 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import type { Budget } from "../../access/permissions/rules.ts";
+import { Account } from "./account.ts";
+import { TimeShares } from "./time-shares.ts";
+
+/** A clock that only the test moves. The process has a core for `running` of the time. */
+function start(running = 1) {
+  let now = 0;
+  const spies = [
+    vi.spyOn(performance, "now").mockImplementation(() => now),
+    vi
+      .spyOn(process, "cpuUsage")
+      .mockImplementation((former) => ({ user: now * running * 1000 - (former?.user ?? 0), system: 0 })),
+  ];
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
+  const shares = new TimeShares();
+  const userOf = (id: string, budget?: Budget) => {
+    const who = [{ id, budget }, new Account(id)] as const;
+    return {
+      work(ms: number): void {
+        shares.beginTask(...who);
+        now += ms;
+        shares.end();
+      },
+      mustWait: () => shares.mustWait(...who),
+      turn: () => shares.turn(...who),
+    };
+  };
+  /** The part of 100 seconds that a user gets who always has work. */
+  const partOf = (user: ReturnType<typeof userOf>, other?: ReturnType<typeof userOf>): number => {
+    let steps = 0;
+    for (let step = 0; step < 1000; step++) {
+      other?.work(0);
+      if (user.mustWait()) now += 100;
+      else user.work((steps++, 100));
+    }
+    return steps / 1000;
+  };
+  return { userOf, partOf, pass: (ms: number) => void (now += ms) };
+}
+
+test("an account gets all the time alone, and its share beside another", () => {
+  const { userOf, partOf, pass } = start();
+  const [bob, ann] = [userOf("bob"), userOf("ann")];
+  expect(partOf(bob)).toBe(1);
+  expect(partOf(bob, ann)).toBeCloseTo(1 / 8, 2);
+  expect(ann.mustWait()).toBe(false);
+  expect(partOf(userOf("backend", { timeShareMax: 1 }), ann)).toBe(1);
+  pass(10_000);
+  expect(partOf(bob)).toBe(1);
+});
+
+test("with a tenth of a core, the burst takes ten times as long and the share is the same", () => {
+  const { userOf, partOf } = start(1 / 10);
+  const [bob, ann] = [userOf("bob"), userOf("ann")];
+  ann.work(0);
+  bob.work(4000);
+  expect(bob.mustWait()).toBe(false);
+  partOf(bob, ann);
+  expect(partOf(bob, ann)).toBeCloseTo(1 / 8, 2);
+});
+
+test("waiting requests go on in order, each once the one before is paid for", async () => {
+  const { userOf, pass } = start();
+  const [bob, ann] = [userOf("bob"), userOf("ann")];
+  ann.work(0);
+  bob.work(700);
+  const served: number[] = [];
+  const turns = [1, 2].map((number) => bob.turn()?.then(() => (served.push(number), bob.work(500))));
+  expect(ann.turn()).toBeUndefined();
+  pass(2000);
+  await turns[0];
+  await new Promise(setImmediate);
+  expect(served).toEqual([1]);
+  pass(4000);
+  await turns[1];
+  expect(served).toEqual([1, 2]);
+});
+
+test("brief work shares a reading of the CPU time", () => {
+  const { userOf } = start();
+  const [bob, ann] = [userOf("bob"), userOf("ann")];
+  for (let step = 0; step < 160; step++) ann.work(1 / 8);
+  expect(process.cpuUsage).toHaveBeenCalledTimes(1);
+  bob.work(499);
+  expect(bob.mustWait()).toBe(false);
+});
