@@ -46,7 +46,8 @@ export const LAYERS = {
     "core/lifecycle core/peers": ["core/directory"],
     "core/sync": ["core/peers"],
     "core/core-role.ts": ["core/sync", "core/lifecycle"],
-    "core/own-levels.ts": ["core/wire"],
+    "core/levels.ts": ["core/wire"],
+    "core/own-levels.ts": ["core/levels.ts"],
     "core/core.ts core/core-options.ts core/member-protocol.ts": ["core"],
     // Nothing above this line may import anything below it: the core knows neither clients, nor serving, nor the rebase.
     "access/permissions client/rebase": ["core"],

@@ -13,7 +13,8 @@ export type { Check, CheckFunction, CheckedChange, CheckedEntry, UserWrite } fro
 export { type PrecheckOptions, precheck } from "./node/precheck.ts";
 export type { LoginStatus } from "./client/protocol/own-credentials.ts";
 export type { ClientStatus } from "./member/client-status.ts";
-export { type Budget, CompiledRules, type Rules, type User, allows } from "./access/permissions/rules.ts";
+export { type Budget, CompiledRules, type Rules, type User } from "./access/permissions/rules.ts";
+export { allows } from "./core/levels.ts";
 export { BROADCAST_BYTES_MAX, CREDENTIAL_BYTES_MAX, type Level } from "./core/wire/messages.ts";
 export type { Durability, Publish } from "./core/lifecycle/commit-pipeline.ts";
 export { DEFAULT_LIMITS, type Limits } from "./core/limits.ts";

@@ -41,16 +41,38 @@ import { Handover } from "./sync/handover.ts";
 import { type MemberLists, memberLists } from "./sync/member-lists.ts";
 import type { ReadHandle } from "./sync/member-reads.ts";
 import { SERVER_HELLO } from "./sync/peer-protocol.ts";
-import { Responder } from "./sync/responder.ts";
+import { Responder, type ResumableResponses } from "./sync/responder.ts";
 import { MemberSections } from "./sync/sections.ts";
 import { Stability } from "./sync/stability.ts";
 import { UncomparedDeletions } from "./sync/uncompared-deletions.ts";
-import type { ClientProtocol, ClientProtocolEnvironment } from "../serving/protocol.ts";
 import { type Verdict, Verification } from "./sync/verification.ts";
 import { responsesOf } from "./peers/peer-responses.ts";
 
 /** Meters kept in all, unless more peers are linked. */
 const METERS_MAX = 256;
+
+/** The part of a member that serves clients. They are not in the peer table, so the rest of the core ignores them. */
+export interface Serving extends Required<Pick<CoreRole, "resume" | "release" | "send">> {
+  readonly downloads: ResumableResponses;
+  /** A heartbeat interval has passed. */
+  tick(): void;
+  /** Called with each tick of the core. */
+  pace(): void;
+  /** The rights of a user may have changed; see `Recheck`. */
+  recheck(user: string, prefix: string): void;
+  /** Ends the link of this id, if there is one. */
+  drop(peer: PeerId): void;
+}
+
+/** What a member gives to its serving part. */
+export interface ServingEnvironment extends RoleEnvironment {
+  readonly responder: Responder;
+  readonly confirmations: Confirmations;
+  readonly restores: AwaitedRestores;
+  /** False while this node refuses its own writes, because its clock is ahead. */
+  mayWrite(): boolean;
+  isKnownType(name: string): boolean;
+}
 
 /** Responses, heartbeats, rosters, peer exchange, rechecks and an operator's questions; `PeerProtocol` hands them over. */
 export class MemberProtocol implements CoreRole {
@@ -75,7 +97,7 @@ export class MemberProtocol implements CoreRole {
   /** Events written here, received by gossip, and received by anti-entropy. */
   readonly applied: Record<"local" | "gossip" | "repair", number> = { local: 0, gossip: 0, repair: 0 };
   /** Of a node that takes clients. */
-  clients: ClientProtocol | undefined;
+  clients: Serving | undefined;
   #compareAt: number;
   readonly #meters = new Map<PeerId, PeerMeter>();
   readonly #quiet: QuietComparisons;
@@ -150,8 +172,8 @@ export class MemberProtocol implements CoreRole {
     this.#compareAt = core.now() + environment.syncIntervalMs;
   }
 
-  /** Takes clients from now on. The caller constructs their protocol, so that only servers load its code. */
-  serve(create: (environment: ClientProtocolEnvironment) => ClientProtocol): ClientProtocol {
+  /** Takes clients from now on, with the serving part that the caller constructs. */
+  serve<Part extends Serving>(create: (environment: ServingEnvironment) => Part): Part {
     return (this.clients = create({
       ...this.#environment,
       responder: this.responder,

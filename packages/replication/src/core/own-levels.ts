@@ -1,8 +1,8 @@
 // What this node may do with each group, as it last heard.
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "../error.ts";
+import { allows } from "./levels.ts";
 import type { Level } from "./wire/messages.ts";
-import { allows } from "../access/permissions/rules.ts";
 
 export interface OwnLevel {
   readonly level: Level;

@@ -2,8 +2,8 @@
 import { type Actor, actorNode } from "@coppice/crdt";
 import { StorageError } from "@coppice/storage";
 import type { SharedClaim } from "@coppice/storage/fleet";
-import { membersOf } from "../core/member-protocol.ts";
 import type { Client } from "../serving/client.ts";
+import { clientsOf } from "../serving/protocol.ts";
 import type { Link, PeerId } from "../transport.ts";
 import type { Claims } from "./claims.ts";
 import type { FleetEnvironment } from "./environment.ts";
@@ -64,7 +64,7 @@ export class ClientClaims {
   }
 
   #linked(peer: PeerId): Client | undefined {
-    return membersOf(this.#environment.core)?.clients?.linked.get(peer);
+    return clientsOf(this.#environment.core)?.linked.get(peer);
   }
 
   /** Undefined once the link has ended. */
@@ -85,7 +85,7 @@ export class ClientClaims {
   /** A client that is still there connects again, and sends again what is not confirmed. */
   lose(held: LinkClaim): void {
     held.isLost = true;
-    if (this.clientOf(held) !== undefined) membersOf(this.#environment.core)?.clients?.drop(held.link.peer);
+    if (this.clientOf(held) !== undefined) clientsOf(this.#environment.core)?.drop(held.link.peer);
   }
 
   /** Ends a client's link, and keeps its uncommitted events out of the journal. */

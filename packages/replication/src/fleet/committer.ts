@@ -9,10 +9,10 @@ import {
 } from "@coppice/storage";
 import { backoffMs } from "@coppice/storage/basics";
 import { encodeSuperseded } from "@coppice/storage/fleet";
-import { membersOf } from "../core/member-protocol.ts";
 import { decodeRuns } from "../core/events/run.ts";
 import type { Superseded } from "../core/lifecycle/commit-pipeline.ts";
 import { decodeReceipt } from "../member/receipts.ts";
+import { clientsOf } from "../serving/protocol.ts";
 import { Appender, type Backlog } from "./appender.ts";
 import type { Claims } from "./claims.ts";
 import type { ClientClaims } from "./client-claims.ts";
@@ -136,7 +136,7 @@ export class Committer {
 
   /** The core passes the writes on to clients when the commit ends. If the wait is given up, they have been disconnected. */
   async #applyRevocations(backlog: Backlog): Promise<void> {
-    if ((membersOf(this.#environment.core)?.clients?.linked.size ?? 0) === 0) return;
+    if ((clientsOf(this.#environment.core)?.linked.size ?? 0) === 0) return;
     await this.#environment.applyRevocations();
     if (this.#follower.suspects.size > 0) await this.#repeat(() => this.#appender.drain(backlog));
   }

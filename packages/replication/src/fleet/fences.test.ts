@@ -2,10 +2,10 @@
 import { yjsDoc } from "@coppice/crdt/yjs";
 import { encodeGroupId } from "@coppice/storage";
 import { afterEach, expect, test, vi } from "vitest";
-import { membersOf } from "../core/member-protocol.ts";
 import { NodeInternals } from "../member/node-internals.ts";
 import { roleOf } from "../node/base-node.ts";
 import { gate, notes } from "../node/nodes.test-support.ts";
+import { clientsOf } from "../serving/protocol.ts";
 import { CONFIRMED, SOON, STOCK, StallLab, add, openStock, outcomeOf, stock } from "./fences.test-support.ts";
 import { fleetOf, wrapped } from "./fleet.test-support.ts";
 
@@ -386,7 +386,7 @@ test("the claims of idle clients are renewed, and a link whose claim is gone end
   }));
   const clients = [await lab.client("ann", {}, ["a"]), await lab.client("bob", {}, ["a"])];
   await expect.poll(() => clients.map(({ login }) => login), SOON).toEqual(["accepted", "accepted"]);
-  const linked = () => membersOf(roleOf(a).driver.core)?.clients?.linked;
+  const linked = () => clientsOf(roleOf(a).driver.core)?.linked;
   const [ann, bob] = [linked()?.get("ann"), linked()?.get("bob")];
   await (await lab.journal()).claim({ kind: "client", name: bob?.node ?? "", owner: "other", lifetimeMs: 0 });
   const now = performance.now.bind(performance);

@@ -1,11 +1,11 @@
 // Makes a client's messages wait until the groups that it has selected were looked up.
 import { decodeGroupKey, encodeGroupId } from "@coppice/storage";
 import { rootOf, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
-import { membersOf } from "../core/member-protocol.ts";
 import { isLastFence } from "../serving/gate.ts";
 import type { ClientLookups } from "../serving/levels.ts";
 import { type Client, contentsOf } from "../serving/client.ts";
 import type { Bundle, Events, Message, Vector } from "../core/wire/messages.ts";
+import { clientsOf } from "../serving/protocol.ts";
 import { EarlyAcks } from "./early-acks.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import type { Follower } from "./follower.ts";
@@ -186,14 +186,14 @@ export class FleetClients implements ClientLookups {
       const open = (this.#open.get(client) ?? 1) - 1;
       if (open > 0) return void this.#open.set(client, open);
       this.#open.delete(client);
-      membersOf(this.#environment.core)?.clients?.proceed(client);
+      clientsOf(this.#environment.core)?.proceed(client);
     };
     this.#rounds.wait({ ...what, resolve });
   }
 
   /** The prefixes that linked clients replicate. */
   wanted(): ReadonlySet<string> {
-    const linked = membersOf(this.#environment.core)?.clients?.linked;
+    const linked = clientsOf(this.#environment.core)?.linked;
     const wanted = new Set<string>();
     for (const [client, prefixes] of this.#prefixes) {
       if (prefixes.size === 0 || linked?.get(client.id) !== client) this.#prefixes.delete(client);

@@ -2,7 +2,6 @@
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
 import { CredentialRecords, type SharedJournal } from "@coppice/storage/fleet";
-import { membersOf } from "../core/member-protocol.ts";
 import type { ShareRows } from "../access/shares.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { GroupRef } from "../core/wire/messages.ts";
@@ -11,6 +10,7 @@ import type { Fleet, FleetStats } from "../member/fleet.ts";
 import type { Driver } from "../node/driver.ts";
 import type { PeerId } from "../transport.ts";
 import type { Client } from "../serving/client.ts";
+import { clientsOf } from "../serving/protocol.ts";
 import { CheckedTurns, TURN_MS } from "./checked-turns.ts";
 import { Claims } from "./claims.ts";
 import { ClientClaims } from "./client-claims.ts";
@@ -105,7 +105,7 @@ export class FleetServer implements Fleet {
     this.#polls = new Polls(environment, this.follower, (changes) => this.notes.hear(changes));
     this.#rounds = new Rounds(environment, this.follower, this.#polls, {
       pollMs,
-      isBusy: () => !this.notes.isEmpty || (membersOf(core)?.clients?.linked.size ?? 0) > 0,
+      isBusy: () => !this.notes.isEmpty || (clientsOf(core)?.linked.size ?? 0) > 0,
       begin: () => {
         this.clients.begin();
         this.#clientClaims.begin();
@@ -247,7 +247,7 @@ export class FleetServer implements Fleet {
   }
 
   async claimClient(peer: PeerId): Promise<void> {
-    if (this.isStalled) membersOf(this.#driver.core)?.clients?.drop(peer);
+    if (this.isStalled) clientsOf(this.#driver.core)?.drop(peer);
     await this.#clientClaims.take(peer);
   }
 
@@ -281,7 +281,7 @@ export class FleetServer implements Fleet {
   /** A client whose turn fails connects again, and its writes are checked again. */
   #clientTurn(client: Client, keys: readonly string[], write: () => void): void {
     const failed = (): void => {
-      if (this.#clientClaims.clientOf(client) !== undefined) membersOf(this.#driver.core)?.clients?.drop(client.id);
+      if (this.#clientClaims.clientOf(client) !== undefined) clientsOf(this.#driver.core)?.drop(client.id);
     };
     const epochs = (): string => keys.map((key) => this.#driver.core.groups.get(key)?.epoch ?? 1).join();
     // This server's own later writes may rely on a deletion, so they are rolled back with it.
@@ -326,7 +326,7 @@ export class FleetServer implements Fleet {
 
   /** The recheck of a link waits for a round, in which the link would still get new writes. */
   #revoke(user: string): void {
-    const clients = membersOf(this.#driver.core)?.clients;
+    const clients = clientsOf(this.#driver.core);
     for (const [id, { login }] of clients?.linked ?? [])
       if (login.rights.some((rights) => rights.user.id === user)) clients?.drop(id);
     this.notes.recheckHere(user, "");
@@ -357,7 +357,7 @@ export class FleetServer implements Fleet {
   }
 
   #interrupt(): void {
-    const clients = membersOf(this.#driver.core)?.clients;
+    const clients = clientsOf(this.#driver.core);
     for (const id of clients?.linked.keys() ?? []) clients?.drop(id);
     for (const fn of this.#interruptions) fn();
     for (const resolve of this.#applying) resolve(false);

@@ -5,6 +5,7 @@ import { Interest, type SharedChanges } from "@coppice/storage/fleet";
 import { membersOf } from "../core/member-protocol.ts";
 import type { Group } from "../core/directory/group.ts";
 import { ReplicationError } from "../error.ts";
+import { clientsOf } from "../serving/protocol.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import { Followed } from "./followed.ts";
 import type { GroupReader } from "./group-reader.ts";
@@ -172,8 +173,7 @@ export class Follower {
     followed.onRecovered = undefined;
     this.#environment.notice("STORAGE_RECOVERED", `group ${formatGroupId(group)} is available again`, { group });
     // Its clients were told that it is unavailable, and ask again on their next link.
-    for (const { id } of core.peerTable.audience({ key: followed.key, domain: "" }).slice())
-      membersOf(core)?.clients?.drop(id);
+    for (const { id } of core.peerTable.audience({ key: followed.key, domain: "" }).slice()) clientsOf(core)?.drop(id);
   }
 
   /** Why a group, or one below a prefix, is unavailable. */

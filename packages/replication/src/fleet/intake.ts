@@ -3,7 +3,6 @@ import { type Actor, VersionVector } from "@coppice/crdt";
 import { type StoredGroup, decodeGroupKey, formatGroupId } from "@coppice/storage";
 import { type ListedRow, type SharedGroup, decodeSharedMeta } from "@coppice/storage/fleet";
 import { chainRuns } from "../core/events/upcoming.ts";
-import { membersOf } from "../core/member-protocol.ts";
 import { type Group, emptyMeta } from "../core/directory/group.ts";
 import type { Run } from "../core/events/run.ts";
 import type { Issued } from "../core/group/incarnation.ts";
@@ -13,6 +12,7 @@ import type { GroupEngine } from "../core/group/engine.ts";
 import type { Superseded } from "../core/lifecycle/commit-pipeline.ts";
 import type { GroupRef } from "../core/wire/messages.ts";
 import { ReplicationError } from "../error.ts";
+import { clientsOf } from "../serving/protocol.ts";
 import type { Decoded } from "./decoded.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import type { Followed } from "./followed.ts";
@@ -274,7 +274,7 @@ export class Intake {
   }
 
   #tell(group: Group): void {
-    membersOf(this.#environment.core)?.clients?.tell(group);
+    clientsOf(this.#environment.core)?.tell(group);
   }
 
   #notice(code: string, key: string, what: string): void {

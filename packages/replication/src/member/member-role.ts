@@ -15,6 +15,7 @@ import { Probes } from "../node/probes.ts";
 import type { NodeHooks } from "../node/role.ts";
 import type { NodeParts } from "../node/start-node.ts";
 import { ReadBarrier, type ReadDemand } from "../replica/read-barrier.ts";
+import { clientsOf } from "../serving/protocol.ts";
 import type { Link, PeerId } from "../transport.ts";
 import { serveClients } from "./client-links.ts";
 import { KnownPeers, toDial } from "./known-peers.ts";
@@ -238,7 +239,7 @@ export class MemberRole extends LocalRole {
   }
 
   override async disconnect(peer: PeerId): Promise<void> {
-    const { clients } = this.#services.members;
+    const clients = clientsOf(this.driver.core);
     if (clients?.linked.has(peer) === true) clients.drop(peer);
     else await super.disconnect(peer);
   }

@@ -26,6 +26,7 @@ import type { NodeServices } from "./node-services.ts";
 import { MANY_ACTORS } from "../core/sync/actor-warnings.ts";
 import { type Node, servicesOf } from "./node.ts";
 import type { PeerStatus } from "../node/node-reports.ts";
+import { clientsOf } from "../serving/protocol.ts";
 import { type FormerWrite, Receipts } from "./receipts.ts";
 import { UserWrites } from "./user-writes.ts";
 
@@ -151,7 +152,7 @@ export class NodeInternals {
   /** The node's one limit on each user's new groups. */
   newGroupRate(): UserRate<number> {
     return (this.#services.newGroupRate ??=
-      this.#services.members.clients?.takeNewGroup ?? perMinute(performance, this.limits.clientNewGroupsPerMinuteMax));
+      clientsOf(this.#driver.core)?.takeNewGroup ?? perMinute(performance, this.limits.clientNewGroupsPerMinuteMax));
   }
 
   feeds(): readonly FeedStatus[] {
@@ -208,7 +209,7 @@ export class NodeInternals {
       if (vector.size >= MANY_ACTORS) groups.push([id, vector.size]);
       if (++count % SLICE_GROUPS === 0) await nextTurn();
     }
-    const linked = [...core.peers.values(), ...(this.#services.members.clients?.linked.values() ?? [])];
+    const linked = [...core.peers.values(), ...(clientsOf(this.#driver.core)?.linked.values() ?? [])];
     return { groups, olderNodes: linked.filter(({ features }) => !features.has("many-actors")).length };
   }
 

@@ -3,6 +3,7 @@ import { NOTICE_CODES } from "../core/notice.ts";
 import type { Peer } from "../core/peers/peer.ts";
 import type { Driver } from "../node/driver.ts";
 import type { Metric, MetricSample, MetricsRegistry } from "../metrics.ts";
+import { clientsOf } from "../serving/protocol.ts";
 
 /** For how long a walk over all groups serves: one scrape reads many figures. */
 const WALK_MS = 100;
@@ -128,7 +129,7 @@ const GAUGES: readonly [Metric, Read][] = [
   ],
   [metric("coppice_degraded_groups", "Groups with damage"), ({ groups }) => one(groups().degraded)],
   [metric("coppice_stuck_groups", "Groups that make no progress"), ({ groups }) => one(groups().stuck)],
-  [metric("coppice_clients", "Linked clients"), ({ driver }) => one(membersOf(driver.core)?.clients?.linked.size ?? 0)],
+  [metric("coppice_clients", "Linked clients"), ({ driver }) => one(clientsOf(driver.core)?.linked.size ?? 0)],
   [metric("coppice_peers", "Linked peers"), ({ driver }) => one(driver.core.peers.size)],
   [metric("coppice_peer_queue_bytes", "Bytes that wait for a peer", "peer"), perPeer(({ queueBytes }) => queueBytes)],
   [

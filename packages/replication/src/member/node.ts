@@ -25,6 +25,7 @@ import type { PeerId } from "../transport.ts";
 import { type WaitOptions, checkWait } from "../waiting.ts";
 import { type ClientStatus, clientStatus } from "./client-status.ts";
 import type { MetricsRegistry } from "../metrics.ts";
+import { clientsOf } from "../serving/protocol.ts";
 import type { NodeServices } from "./node-services.ts";
 import { RECOVER_OPTIONS, type RecoverOptions, type RecoveryReport, recoverGroups } from "./recovery.ts";
 import { type ListGroupsOptions, type ListedGroup, listStoredGroups } from "./stored-groups.ts";
@@ -170,7 +171,7 @@ export class Node extends BaseNode {
 
   /** Returns the connected clients, which `peers()` does not include. */
   clients(): readonly ClientStatus[] {
-    return [...(this.#services.members.clients?.linked.values() ?? [])].map(clientStatus);
+    return [...(clientsOf(this.#driver.core)?.linked.values() ?? [])].map(clientStatus);
   }
 
   /**

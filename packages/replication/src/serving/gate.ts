@@ -18,9 +18,12 @@
 import { ACTOR_BYTES, VersionVector, actorNode } from "@coppice/crdt";
 import { decodeGroupKey } from "@coppice/storage";
 import { type Group, refOf } from "../core/directory/group.ts";
+import { equalDigest } from "../core/group/digest.ts";
 import { isRestoredEpoch, spansRestore } from "../core/group/restored-epoch.ts";
 import { actorsWith, seqUnder } from "../core/group/write-ids.ts";
+import { allows } from "../core/levels.ts";
 import type { CoreEnvironment } from "../core/peers/core-environment.ts";
+import { sumOf } from "../core/sync/anti-entropy.ts";
 import type { Confirmations } from "../core/sync/confirmations.ts";
 import type { Responder } from "../core/sync/responder.ts";
 import { expandVector } from "../core/sync/short-vectors.ts";
@@ -36,16 +39,17 @@ import type {
   Events,
   Level,
   Message,
+  More,
   PointMessage,
   Presence,
   ShortVector,
+  Sums,
   Vector,
 } from "../core/wire/messages.ts";
 import { type ClientBundles, all } from "./bundles.ts";
 import type { ClientPresence } from "./presence.ts";
 import { type ClientWrites, commonPart } from "./writes.ts";
 import { type Client, contentsOf, mayWrite } from "./client.ts";
-import { allows } from "../access/permissions/rules.ts";
 
 type GroupMessage = Events | Vector | Check | PointMessage | Ack | Presence | Broadcast;
 
@@ -88,9 +92,7 @@ export class ClientGate {
     switch (message.kind) {
       case "sums":
       case "more":
-        return client.work.charge(
-          (client.selections.size + responder.serveComparison(client, message)) / GROUPS_PER_MESSAGE,
-        );
+        return client.work.charge((client.selections.size + this.#compare(client, message)) / GROUPS_PER_MESSAGE);
       case "want":
         client.work.charge(message.hashes.length / GROUPS_PER_MESSAGE);
         return responder.onWant(client, message);
@@ -114,6 +116,22 @@ export class ClientGate {
       default:
         return;
     }
+  }
+
+  /** Lets a client find out what differs; its sum proves nothing here. Returns how many groups that went through. */
+  #compare(client: Client, message: Sums | More): number {
+    const { antiEntropy, responder } = this.#environment;
+    const [section] = antiEntropy.sections.of(client);
+    if (section === undefined) return 0;
+    const ours = sumOf(section.name, section.index);
+    if (message.kind === "more") responder.onMore(client, message);
+    else if (!message.isReply && this.#core.groups.knowsDigests(section.index)) {
+      const [theirs] = message.sums;
+      const isEqual = theirs?.groups === ours.groups && equalDigest(theirs.digest, ours.digest);
+      if (!isEqual) responder.compare(client, ours, Math.min(theirs?.groups ?? 0, ours.groups));
+      responder.tellEqual(client, isEqual ? [ours] : []);
+    }
+    return ours.groups;
   }
 
   #admit(client: Client, message: GroupMessage | ShortVector, bytes: number, needed: Level): void {

@@ -1,5 +1,6 @@
 // Keeps what clients have selected, and what they were told, in step with their rights.
 import { decodeGroupKey, domainOf, hashText } from "@coppice/storage";
+import { allows } from "../core/levels.ts";
 import type { CoreEnvironment } from "../core/peers/core-environment.ts";
 import { type PresenceTable, entriesIn } from "../core/peers/presence.ts";
 import type { Rosters } from "../core/sync/closed-membership.ts";
@@ -11,7 +12,6 @@ import { decodeList } from "../core/wire/selection-list.ts";
 import type { ClientPresence } from "./presence.ts";
 import type { Client } from "./client.ts";
 import { FormerSelections } from "./former-selections.ts";
-import { allows } from "../access/permissions/rules.ts";
 
 /** For a server whose directory may lack stored groups. */
 export interface ClientLookups {

@@ -2,8 +2,8 @@
 // fleet, or until a large write is built.
 import { ACTOR_BYTES, type Actor, Reader, actorNode } from "@coppice/crdt";
 import type { Group } from "../core/directory/group.ts";
+import { allows } from "../core/levels.ts";
 import type { CoreEnvironment } from "../core/peers/core-environment.ts";
-import { allows } from "../access/permissions/rules.ts";
 import type { Events, Message } from "../core/wire/messages.ts";
 import { type Client, type WaitingMessage, contentsOf, mayWrite } from "./client.ts";
 import type { ClientLookups } from "./levels.ts";

@@ -1,18 +1,14 @@
 // A member's side of the links to its clients: their life, their frames, and what is due for them.
 import { type GroupId, decodeGroupKey, domainOf } from "@coppice/storage";
+import type { Core } from "../core/core.ts";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
 import type { Group } from "../core/directory/group.ts";
-import type { GroupTable } from "../core/lifecycle/group-table.ts";
+import { type Serving, type ServingEnvironment, membersOf } from "../core/member-protocol.ts";
 import type { CoreEnvironment } from "../core/peers/core-environment.ts";
 import { Bucket } from "../core/peers/peer-meter.ts";
-import type { AwaitedRestores } from "../core/sync/awaited-restores.ts";
-import type { Rosters } from "../core/sync/closed-membership.ts";
 import { Downloads, type Hash } from "./downloads.ts";
 import { checkProtocol } from "../core/sync/peer-protocol.ts";
-import type { Confirmations } from "../core/sync/confirmations.ts";
-import type { Responder } from "../core/sync/responder.ts";
-import type { SyncParts } from "../core/sync/sync-parts.ts";
 import { type Feature, featureBits, sharedFeatures } from "../core/wire/features.ts";
 import { chainMessages } from "../core/sync/chain-messages.ts";
 import { unpackFrame } from "../core/wire/frames.ts";
@@ -49,24 +45,6 @@ export interface ClientEffects extends Pick<ClientEnvironment, "identify" | "dec
   createHash(): Hash;
 }
 
-/** What the protocol is given by the core. */
-export interface ClientProtocolEnvironment extends SyncParts {
-  readonly responder: Responder;
-  readonly confirmations: Confirmations;
-  readonly restores: AwaitedRestores;
-  readonly core: CoreEnvironment;
-  readonly table: GroupTable;
-  readonly self: PeerId;
-  readonly domains: readonly string[] | undefined;
-  readonly rosters: Rosters;
-  readonly heartbeatMs: number;
-  random(): number;
-  /** False while this node refuses its own writes, because its clock is ahead. */
-  mayWrite(): boolean;
-  isKnownType(name: string): boolean;
-  wake(): void;
-}
-
 /** How long a link stands before its first credential is accepted, and after its last has ended. */
 const UNIDENTIFIED_MS = 10_000;
 const EXPIRED_MS = 60_000;
@@ -86,13 +64,13 @@ function isEphemeral(message: Message | undefined): boolean {
 }
 
 /** A member only answers its clients and pushes to them. So it works for those that are busy, however many are linked. */
-export class ClientProtocol {
+export class ClientProtocol implements Serving {
   declare readonly downloads: Downloads;
   readonly uploads: InterruptedUploads = new InterruptedUploads();
   /** Counts the new groups and epochs of links, and the new groups of HTTP. */
   declare readonly takeNewGroup: UserRate<number>;
   readonly #core: CoreEnvironment;
-  readonly #environment: ClientProtocolEnvironment;
+  readonly #environment: ServingEnvironment;
   readonly #effects: ClientEffects;
   readonly #shared: ClientEnvironment;
   readonly #gate: ClientGate;
@@ -114,7 +92,7 @@ export class ClientProtocol {
   #uncommittedBytes = 0;
   readonly #notices = new Bucket(1 / 1000, NOTICES_BURST);
 
-  constructor(environment: ClientProtocolEnvironment, effects: ClientEffects) {
+  constructor(environment: ServingEnvironment, effects: ClientEffects) {
     const { core, domains } = environment;
     this.#core = core;
     this.#environment = environment;
@@ -508,4 +486,10 @@ export class ClientProtocol {
   #notice(code: string, message: string, client: Client): void {
     if (this.#notices.take(1, this.#core.now())) this.#core.notice(code, message, { peer: client.id });
   }
+}
+
+/** The links to clients, on a node that takes any. */
+export function clientsOf(core: Core): ClientProtocol | undefined {
+  const clients = membersOf(core)?.clients;
+  return clients instanceof ClientProtocol ? clients : undefined;
 }

@@ -17,7 +17,7 @@ import type { LoginStatus } from "../client/protocol/own-credentials.ts";
 import type { WriteNote } from "../client/rebase/write-notes.ts";
 import type { Arrival } from "../core/sync/awaited-restores.ts";
 import type { Level } from "../core/wire/messages.ts";
-import { copyMeta } from "../core/group/copy-meta.ts";
+import { copyMeta } from "./copy-meta.ts";
 import { ReplicationError } from "../error.ts";
 import type { Notice } from "../node/settings.ts";
 import type { Lag, PeerStatus } from "../node/node-reports.ts";

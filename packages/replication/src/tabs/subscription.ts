@@ -1,6 +1,6 @@
 // The holder's side of one group that one tab has open.
 import { VersionVector } from "@coppice/crdt";
-import { copyMeta } from "../core/group/copy-meta.ts";
+import { copyMeta } from "./copy-meta.ts";
 import type { Core } from "../core/core.ts";
 import type { Group, GroupView } from "../core/directory/group.ts";
 import { RunCollector, eventsOf } from "../core/events/run-parts.ts";

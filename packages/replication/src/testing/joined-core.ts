@@ -6,8 +6,8 @@ import { Core as BaseCore } from "../core/core.ts";
 import { ChangeLog } from "../core/directory/change-log.ts";
 import { ReleasedEngine } from "../core/group/released-engine.ts";
 import { adoptScanned } from "../core/lifecycle/group-table.ts";
-import { MemberProtocol, membersOf } from "../core/member-protocol.ts";
-import type { ClientProtocol } from "../serving/protocol.ts";
+import { MemberProtocol, type ServingEnvironment, membersOf } from "../core/member-protocol.ts";
+import { type ClientProtocol, clientsOf } from "../serving/protocol.ts";
 
 export interface CoreOptions extends BaseOptions {
   /** Makes this node a client of the one peer that it links to; needs `selections`. */
@@ -30,11 +30,11 @@ export class Core extends BaseCore {
   }
 
   get clients(): ClientProtocol | undefined {
-    return this.members?.clients;
+    return clientsOf(this);
   }
 
-  serve(...create: Parameters<MemberProtocol["serve"]>): ClientProtocol {
-    return this.join().serve(...create);
+  serve(create: (environment: ServingEnvironment) => ClientProtocol): ClientProtocol {
+    return this.join().serve(create);
   }
 
   verify(...question: Parameters<MemberProtocol["verify"]>): () => void {

@@ -1,6 +1,7 @@
 // Users, levels and rules: the part of rights that needs no decision.
 import { type GroupId, groupKeyPrefixes } from "@coppice/storage";
 import { selectionOf } from "../../core/directory/selections.ts";
+import { allows } from "../../core/levels.ts";
 import { LEVELS, type Level } from "../../core/wire/messages.ts";
 
 /**
@@ -37,15 +38,6 @@ export interface User {
   readonly budget?: Budget | undefined;
   /** Any other data for `decide`. */
   readonly claims?: Readonly<Record<string, unknown>> | undefined;
-}
-
-/**
- * Whether `level` includes `needed`.
- *
- * @internal For the other packages of this project.
- */
-export function allows(level: Level, needed: Level): boolean {
-  return level === needed || level === "delete" || needed === "none" || (level === "write" && needed === "read");
 }
 
 export function higher(a: Level, b: Level): Level {

@@ -6,14 +6,13 @@ import { Repairs } from "./repairs.ts";
 import { Responses } from "./responses.ts";
 import { type SentResponse, SentResponses } from "./sent-responses.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
-import { equalDigest } from "../group/digest.ts";
 import { isRestoredEpoch } from "../group/restored-epoch.ts";
 import type { Run } from "../events/run.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
 import { listPages } from "../directory/list-pages.ts";
 import { type Group, refOf } from "../directory/group.ts";
 import { encodeAnyMessage, encodeStateHead } from "../wire/member-codec.ts";
-import type { DomainSum, Hello, Sums, Vector, Want, More } from "../wire/messages.ts";
+import type { DomainSum, Hello, Vector, Want, More } from "../wire/messages.ts";
 import { versionOf } from "../directory/domain-sums.ts";
 import { type Peer, takesList } from "../peers/peer.ts";
 import { type WaitingRequest, responsesOf } from "../peers/peer-responses.ts";
@@ -21,7 +20,7 @@ import { SKETCH_CELLS_MAX } from "../wire/sketch.ts";
 import type { Section } from "../directory/section.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import { type Steps, concatInSteps, lengthOf } from "../steps.ts";
-import { type AntiEntropy, sumOf } from "./anti-entropy.ts";
+import type { AntiEntropy } from "./anti-entropy.ts";
 import { Summaries, differenceFor } from "./summaries.ts";
 
 /** Domains of fewer groups are compared by list. */
@@ -135,21 +134,6 @@ export class Responder {
   /** Ends a comparison with the sums that were equal. */
   tellEqual(peer: Peer, sums: readonly DomainSum[]): void {
     peer.post(encodeAnyMessage({ kind: "sums", isReply: true, sums }));
-  }
-
-  /** Lets a client find out what differs; its sum proves nothing here. Returns how many groups that went through. */
-  serveComparison(client: Peer, message: Sums | More): number {
-    const [section] = this.#antiEntropy.sections.of(client);
-    if (section === undefined) return 0;
-    const ours = sumOf(section.name, section.index);
-    if (message.kind === "more") this.onMore(client, message);
-    else if (!message.isReply && this.#core.groups.knowsDigests(section.index)) {
-      const [theirs] = message.sums;
-      const isEqual = theirs?.groups === ours.groups && equalDigest(theirs.digest, ours.digest);
-      if (!isEqual) this.compare(client, ours, Math.min(theirs?.groups ?? 0, ours.groups));
-      this.tellEqual(client, isEqual ? [ours] : []);
-    }
-    return ours.groups;
   }
 
   /**
@@ -278,11 +262,11 @@ export class Responder {
     else this.#responses.add(peer, group, vector);
   }
 
-  /** Answers a client that replaces its state, and so cannot use events. */
-  answerWithState(client: Peer, group: Group): void {
+  /** Answers a peer that replaces its state, and so cannot use events. */
+  answerWithState(peer: Peer, group: Group): void {
     const request = { epoch: group.epoch, vector: new VersionVector(), needsState: true };
-    if (this.#core.storage.withholds(group) || this.sent.covers(client, group.key, request)) return;
-    this.#responses.add(client, group, request.vector, true);
+    if (this.#core.storage.withholds(group) || this.sent.covers(peer, group.key, request)) return;
+    this.#responses.add(peer, group, request.vector, true);
   }
 
   /** Sends what a peer lacks, and then the own version vector, which completes the response. */

@@ -1,5 +1,6 @@
 // Keeps the usage of each account, and holds it to its budget.
 import { type AnyNestableType, Growth, onlyRemoves, rebaserOf } from "@coppice/crdt";
+import type { SharedJournal } from "@coppice/storage/fleet";
 import type { AccessControl } from "../../access/access-control.ts";
 import { eventsOf } from "../../core/events/run-parts.ts";
 import type { Run } from "../../core/events/run.ts";
@@ -12,9 +13,9 @@ import type { Objection, WriteGuard, WrittenEvent } from "../write-guard.ts";
 import type { Events } from "../../core/wire/messages.ts";
 import type { MemberProtocol } from "../../core/member-protocol.ts";
 import { ReplicationError } from "../../error.ts";
-import type { Fleet } from "../../member/fleet.ts";
 import type { Driver } from "../../node/driver.ts";
 import type { PeerId } from "../../transport.ts";
+import { clientsOf } from "../protocol.ts";
 import { type Account, GROUP_BYTES } from "./account.ts";
 import { automergeMemory } from "./automerge-memory.ts";
 import { heapBytesMax } from "./heap.ts";
@@ -61,7 +62,7 @@ export interface AccountsEnvironment {
   readonly access: AccessControl;
   readonly members: MemberProtocol;
   readonly guard: WriteGuard;
-  readonly fleet: Fleet | undefined;
+  readonly fleet: { readonly journal: SharedJournal } | undefined;
 }
 
 interface Usage extends Pick<Account, "bytes" | "groups" | "connections" | "watchers"> {
@@ -89,7 +90,7 @@ export class Accounts implements Budgets {
     this.#environment = environment;
     this.#imports = new Imports(driver, () => this);
     this.memory = new MemoryGuard(driver.core);
-    this.ledger = new Ledger(driver, environment.fleet, (account, key) => this.#recount(account, key, false));
+    this.ledger = new Ledger(driver, environment.fleet?.journal, (account, key) => this.#recount(account, key, false));
   }
 
   #bytesMax({ budget }: User): number {
@@ -388,7 +389,7 @@ export class Accounts implements Budgets {
       return true;
     }
     // A recheck or another credential has brought another user, who must not wait with the rights of the former one.
-    const { clients } = this.#environment.members;
+    const clients = clientsOf(this.#driver.core);
     if (clients?.linked.get(peer)?.login.rights[0] !== undefined) clients.drop(peer);
     if (performance.now() - this.#noticedAt < NOTICE_MS) return false;
     this.#noticedAt = performance.now();
@@ -406,7 +407,7 @@ export class Accounts implements Budgets {
   }
 
   #clientOf(peer: PeerId): Client | undefined {
-    return this.#environment.members.clients?.linked.get(peer);
+    return clientsOf(this.#driver.core)?.linked.get(peer);
   }
 }
 

@@ -1,6 +1,6 @@
 // The accounts that a server has in memory, and when their usage is saved.
 import { abortable } from "@coppice/storage/basics";
-import type { Fleet } from "../../member/fleet.ts";
+import type { SharedJournal } from "@coppice/storage/fleet";
 import type { Driver } from "../../node/driver.ts";
 import { Account } from "./account.ts";
 import { type UsageStore, usageInFleet, usageInSecrets } from "./usage-store.ts";
@@ -28,10 +28,10 @@ export class Ledger {
   #syncedAt = performance.now();
   #isFailing = false;
 
-  constructor(driver: Driver, fleet: Fleet | undefined, recount: (account: Account, key: string) => void) {
+  constructor(driver: Driver, shared: SharedJournal | undefined, recount: (account: Account, key: string) => void) {
     this.#driver = driver;
-    this.#isShared = fleet !== undefined;
-    this.#store = fleet === undefined ? usageInSecrets(driver.storage) : usageInFleet(fleet.journal);
+    this.#isShared = shared !== undefined;
+    this.#store = shared === undefined ? usageInSecrets(driver.storage) : usageInFleet(shared);
     this.#recount = recount;
   }
 
