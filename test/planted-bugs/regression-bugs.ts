@@ -35,7 +35,7 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "a write that its author's deletion has discarded is acknowledged",
-    file: `${REPLICATION}/core/sync/acknowledgements.js`,
+    file: `${REPLICATION}/client/protocol/writes/awaited-writes.js`,
     find: "isEnded && this.#core.notes.hasTies(group)",
     replace: "isEnded",
     oracle: "confirmation",

@@ -46,6 +46,12 @@ export function closed(): ReplicationError {
   return new ReplicationError("CLOSED", "the node is closed");
 }
 
+/** Without a `reason` from a check, the cause is the access level. */
+export function writeRefused(id: GroupId, reason?: string): ReplicationError {
+  const message = `the server has refused the write to group ${formatGroupId(id)}; see node.superseded()`;
+  return new ReplicationError(reason === undefined ? "FORBIDDEN" : "WRITE_REFUSED", reason ?? message);
+}
+
 export function groupDeleted(id: GroupId): ReplicationError {
   const message = `group ${formatGroupId(id)} was deleted; open it with { recreate: true } to create it again`;
   return new ReplicationError("GROUP_DELETED", message);

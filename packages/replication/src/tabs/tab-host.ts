@@ -2,11 +2,10 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { abortable } from "@coppice/storage/basics";
 import type { Issued } from "../core/group/incarnation.ts";
-import { refusal } from "../core/sync/acknowledgements.ts";
 import { writeNumber } from "../core/group/write-ids.ts";
 import type { Outcome } from "../client/rebase/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
-import { ReplicationError } from "../error.ts";
+import { ReplicationError, writeRefused } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { type SignalOptions, checkSignal } from "../option-checks.ts";
 import { GroupHost, type HostEnvironment, type ReadBarrierOptions } from "../replica/group-host.ts";
@@ -102,7 +101,7 @@ export class TabHost extends GroupHost {
           if (writeNumber(outcome) !== writeNumber(event)) call(outcome).then(resolve, reject);
         } else if (outcome?.omit === "void") resolve();
         // Until the holder has stored the state that this tab has set aside, a crash would lose the write without a trace.
-        else void this.#driver.committed().then(() => reject(refusal(group, outcome?.reason)));
+        else void this.#driver.committed().then(() => reject(writeRefused(group.id, outcome?.reason)));
       };
       awaited.set(settle, event);
       call(event).then(resolve, reject);

@@ -41,6 +41,7 @@ import { Replacements } from "./replacements.ts";
 import type { Retention } from "./retention.ts";
 import { SentEvents } from "./sent-events.ts";
 import type { ServerClock } from "../server-clock.ts";
+import { AwaitedWrites } from "./awaited-writes.ts";
 import { Uploads } from "./uploads.ts";
 
 export interface OwnWritesEnvironment extends SyncParts {
@@ -85,6 +86,7 @@ export class OwnWrites {
   readonly #core: CoreEnvironment;
   readonly #environment: OwnWritesEnvironment;
   readonly #link: OwnWritesLink;
+  readonly #awaited: AwaitedWrites;
   readonly #sent: SentEvents;
   readonly #lost: LostEvents;
   readonly #replacements: Replacements;
@@ -104,10 +106,12 @@ export class OwnWrites {
       ),
     );
     core.unseen.isGuest = (group) => this.authors.isGuest(group);
+    this.#awaited = environment.acknowledgements.rules = new AwaitedWrites(core, environment.acknowledgements);
     this.#sent = new SentEvents(link.outbox, this.records);
     this.#lost = new LostEvents(link.outbox, this.records);
     this.#replacements = new Replacements(core, {
       ...environment,
+      awaited: this.#awaited,
       isForeign: (group, event) => this.authors.isForeign(group, event),
       isGuest: (group) => this.authors.isGuest(group),
       epochs: this.epochs,
@@ -118,6 +122,7 @@ export class OwnWrites {
     });
     this.uploads = new Uploads(core, {
       ...environment,
+      awaited: this.#awaited,
       sent: this.#sent,
       authors: this.authors,
       clock: link.clock,
@@ -165,7 +170,7 @@ export class OwnWrites {
     this.#replacements.noteConfirmed(group);
     // Their author has not chosen to delete them, so their transactions must not count without them.
     for (const event of others) this.#replacements.omitTransaction(group, event);
-    if (others.length === 0) this.#environment.acknowledgements.deleting(group);
+    if (others.length === 0) this.#awaited.deleting(group);
     if (engine) keepDeleted(this.#core.notes, group, engine, others.length > 0);
   }
 
@@ -513,7 +518,7 @@ export class OwnWrites {
   /** An answer stands in for an acknowledgement that was lost, which a reader could not ask for again. */
   #acknowledge(server: Peer, group: Group, vector: VersionVector): void {
     this.#core.selection.heard(server, group, vector);
-    this.#environment.acknowledgements.onVector(server, group, vector);
+    this.#awaited.onVector(server, group, vector);
   }
 
   /** Returns whether the server has everything but the unconfirmed writes. Without `theirs`, it lacks the epoch. */

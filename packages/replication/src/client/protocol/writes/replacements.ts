@@ -9,9 +9,9 @@ import { HeldWrites, holdsNumber, writeNumber } from "../../../core/group/write-
 import { type DeletedState, NO_EVENT, type WriteNote } from "../../rebase/write-notes.ts";
 import type { GroupTable } from "../../../core/lifecycle/group-table.ts";
 import type { CoreEnvironment } from "../../../core/peers/core-environment.ts";
-import type { Acknowledgements } from "../../../core/sync/acknowledgements.ts";
 import type { GroupRef, State } from "../../../core/wire/messages.ts";
 import type { OwnLevels } from "../../../core/own-levels.ts";
+import type { AwaitedWrites } from "./awaited-writes.ts";
 import { setAsideDeleted } from "./deleted-writes.ts";
 import type { Plan } from "./group-writes.ts";
 import type { OwnEpochs } from "./own-epochs.ts";
@@ -21,7 +21,7 @@ const REASONS_MAX = 20;
 export interface ReplacementsEnvironment {
   readonly table: GroupTable;
   readonly levels: OwnLevels;
-  readonly acknowledgements: Acknowledgements;
+  readonly awaited: AwaitedWrites;
   isForeign(group: Group, event: Dot): boolean;
   isGuest(group: Group): boolean;
   readonly epochs: OwnEpochs;
@@ -52,7 +52,7 @@ export class Replacements {
 
   /** Calls back once the new state is on stable storage. */
   replace(group: Group, { ref, state, rebase, plan, owes, isLacking, cause }: Replacing, then: () => void): void {
-    const { table, levels, acknowledgements } = this.#environment;
+    const { table, levels, awaited } = this.#environment;
     const { key, id, engine } = group;
     // A restored state of a later epoch may have unconfirmed writes, too.
     const theirs = state && state.group.epoch >= group.epoch ? state.vector : new VersionVector();
@@ -95,7 +95,7 @@ export class Replacements {
     levels.setAltered(key, false);
     const replacement = { state, rebase, movesAside, writes, keepsEdits, tellsWatchers: level !== "none" };
     table.replace(group, { ...ref, epoch: Math.max(1, ref.epoch) }, replacement, then);
-    acknowledgements.replaced(group, former, movesAside, dropped.find(({ note }) => note.reason)?.note.reason);
+    awaited.replaced(group, former, movesAside, dropped.find(({ note }) => note.reason)?.note.reason);
     if (movesAside && !isRefused) this.#reportKept(id);
     if (!isRefused) return;
     const what =

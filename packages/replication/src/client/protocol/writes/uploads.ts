@@ -15,6 +15,7 @@ import { confirmedVector } from "./confirmed-runs.ts";
 import { ResumableRuns } from "./resumable-runs.ts";
 import type { SentEvents } from "./sent-events.ts";
 import type { ServerClock } from "../server-clock.ts";
+import type { AwaitedWrites } from "./awaited-writes.ts";
 
 /** Runs of one group that are sent and not acknowledged. */
 const WINDOW_RUNS = 200;
@@ -23,7 +24,8 @@ const WINDOW_BYTES = 512 * 1024;
 const RUN_BYTES_MAX = 128 * 1024;
 
 export interface UploadsEnvironment
-  extends Pick<SyncParts, "acknowledgements" | "antiEntropy">, Omit<BundlesEnvironment, "through" | "resume"> {
+  extends Pick<SyncParts, "antiEntropy">, Omit<BundlesEnvironment, "through" | "resume"> {
+  readonly awaited: AwaitedWrites;
   readonly sent: SentEvents;
   readonly authors: Authors;
   readonly clock: ServerClock;
@@ -237,7 +239,7 @@ export class Uploads {
         this.#due.delete(group);
         this.resume(group);
       }
-      const wants = this.#environment.acknowledgements.awaited(group, run) ?? "applied";
+      const wants = this.#environment.awaited.wantedFor(group, run);
       parts.push({ kind: "events", group: refOf(group), repaired: false, wants, run: run.bytes });
     });
     const deletions = [...deleted].map((group): Vector => ({
