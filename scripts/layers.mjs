@@ -50,10 +50,12 @@ export const LAYERS = {
     "core/own-levels.ts": ["core/levels.ts"],
     "core/core.ts core/core-options.ts core/member-protocol.ts": ["core"],
     // Nothing above this line may import anything below it: the core knows neither clients, nor serving, nor the rebase.
-    "access/permissions client/rebase": ["core"],
+    "access/permissions client/write-ids.ts": ["core"],
+    "client/rebase": ["client/write-ids.ts"],
     // The two ends of a client's link. Neither imports the other.
-    "client/protocol": ["client/rebase", "access/permissions"],
-    "serving access": ["access/permissions"],
+    "client/protocol": ["client/rebase"],
+    serving: ["access/permissions", "client/write-ids.ts"],
+    access: ["access/permissions"],
     replica: ["client/rebase"],
     node: ["access", "replica", "client/protocol"],
     client: ["node"],

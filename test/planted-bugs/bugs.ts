@@ -84,7 +84,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     { kinds: ["restart", "loss", "partition"] },
   ),
   core("observed times do not move the clock", "group/engine", "this.clock.observe(time);", ";"),
-  core("the time of a joined state is not observed", "group/engine", "this.clock.observe(theirs.time);", ";"),
+  core("the time of a joined state is not observed", "group/engine", "this.observeState(theirs.time);", ";"),
   crdt("the clock may stand still", "clock", "physical : this.#last + 1", "physical : this.#last"),
   crdt("an actor is the same after a restart", "actor", "bytes.set(incarnation, 8);", ";"),
   core(

@@ -2,7 +2,9 @@
 import { BaseGroupStore, type GroupStorage, type StorageBackend } from "@coppice/storage";
 import type { CredentialSource } from "./access/access-options.ts";
 import { prepareClient } from "./client/client-role.ts";
+import { ProvisionalWrites } from "./client/rebase/provisional-writes.ts";
 import type { CoreRole } from "./core/core-role.ts";
+import type { RoleEnvironment } from "./core/core.ts";
 import { BaseNode } from "./node/base-node.ts";
 import { Driver } from "./node/driver.ts";
 import { LocalRole } from "./node/local-role.ts";
@@ -70,12 +72,18 @@ async function assemble(parts: NodeParts): Promise<{ node: BaseNode; role: Local
   const { credential, policy } = parts.options;
   // A server takes events and no states, so the journal keeps them for the first login.
   const hasJournal = parts.storage.durability("-").durable && policy.durability !== "snapshot";
-  // Any finite message size makes the core note what each write means, which that server will need.
-  const createRole = (): CoreRole =>
-    hasJournal ? { unacknowledgedMax: Infinity, messageBytesMax: Number.MAX_SAFE_INTEGER } : { unacknowledgedMax: 0 };
+  const createRole = hasJournal ? guestRole : (): CoreRole => ({ unacknowledgedMax: 0 });
   const role =
     credential === undefined
       ? new LocalRole(new Driver(parts, { createRole }), parts.pins, {})
       : (await prepareClient(parts, credential))({});
   return { node: new BaseNode(role), role };
+}
+
+/** A guest has no server yet. Any finite message size makes it note what each write means, which that server will need. */
+function guestRole(environment: RoleEnvironment): CoreRole {
+  return {
+    unacknowledgedMax: Infinity,
+    provisional: new ProvisionalWrites(environment, () => Number.MAX_SAFE_INTEGER),
+  };
 }

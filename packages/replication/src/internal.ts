@@ -109,7 +109,7 @@ class Internals {
 
   /** Whether a server can refuse this node's writes. */
   get isJudged(): boolean {
-    return this.#role.driver.core.isJudged;
+    return this.#role.driver.provisional?.isJudged === true;
   }
 
   /** A part for each readable group of a domain that this node shows as deleted, or as empty since a deletion. */

@@ -93,7 +93,8 @@ export class Host {
       const isAtEnd = journalEnd?.position === nextPosition;
       core.addStored(isAtEnd ? { ...row, journalEnd } : row, records.length > 0);
     }
-    for (const note of this.store.notes.values()) if (note.name.startsWith("w")) core.notes.take(note, false);
+    for (const note of this.store.notes.values())
+      if (note.name.startsWith("w")) core.serverLink?.provisional.notes.take(note, false);
     for (const note of this.store.notes.values()) if (note.name === "i") core.serverLink?.retention.runs.take(note);
     for (const group of core.groups.values()) if (group.hasJournalTail) core.load(group, nothing);
     return core;

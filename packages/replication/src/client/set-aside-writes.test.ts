@@ -151,7 +151,7 @@ test("watchers hear of a key that is removed in the tick in which the state is r
   void here.mutate((each) => each.delete("lamp"));
   for (const group of Array.from(table.active)) {
     const ref = { key: group.key, type: group.typeName, epoch: group.epoch };
-    table.replace(group, ref, { state: undefined, movesAside: false, tellsWatchers: true });
+    table.replace(group, ref, { tellsWatchers: true });
   }
   await expect.poll(() => heard.join()).toContain("lamp");
 });

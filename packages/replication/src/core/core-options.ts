@@ -51,7 +51,7 @@ export interface CoreEffects {
   moved(group: Group): void;
   /** What this node may do with a group may have changed. */
   levelChanged?(group: Group): void;
-  /** See `EngineEnvironment.resent`. */
+  /** A document has made events of edits that it held, which include the set-aside events of `held`. */
   resent?(group: Group, held: VersionVector): void;
   /** This node or another member has said that rights may have changed; see `Recheck`. */
   rechecked?(user: string, prefix: string): void;
@@ -87,12 +87,10 @@ export interface CoreOptions {
   readonly features?: readonly Feature[] | undefined;
   /** A version vector of more actors is sent as a sketch; the simulation lowers it. Default 32. */
   readonly wholeVectorActorsMax?: number | undefined;
-  /** For simulations: the class of the engines, in place of `GroupEngine`. */
-  readonly Engine?: typeof GroupEngine;
+  /** For simulations: called with each new engine. */
+  readonly engineCreated?: ((engine: GroupEngine) => void) | undefined;
   /** For the simulation: deleted counters are collected however few they are. */
   readonly collectsEagerly?: boolean | undefined;
-  /** For a tab, whose events leave through a client: the largest message that can be sent. */
-  sentBytesMax?(): number;
   /** False for a tab, whose storage takes only events: snapshots get no body. */
   readonly storesStates?: false | undefined;
   /** For a storage that other processes write too: returns the runs that it lacks. Only those are encoded for it. */

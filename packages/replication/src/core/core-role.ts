@@ -25,7 +25,6 @@ export interface Extras extends MemberMessages {
 export interface CoreRole extends PeerRole, TableRole, CommitRole {
   /** See `EngineEnvironment`. */
   readonly unacknowledgedMax?: number;
-  readonly messageBytesMax?: number;
   /** What to add to the wall clock for the times of events. */
   readonly clockOffsetMs?: number;
   readonly confirmations?: Confirmations;

@@ -1,4 +1,4 @@
-// A node without I/O: puts the rooms of this folder together.
+// A node without I/O: puts the parts of this folder together. `docs/internals/architecture.md` has a reading order.
 import { type Actor, type AnyCrdtType, actorNode } from "@coppice/crdt";
 import type { CatalogueRow, GroupId, StoredGroup } from "@coppice/storage";
 import type { Link, PeerId } from "../transport.ts";
@@ -15,7 +15,6 @@ import { type Counts, noCounts } from "./counts.ts";
 import type { Group } from "./directory/group.ts";
 import type { Groups } from "./directory/group-directory.ts";
 import type { Issued } from "./group/incarnation.ts";
-import { WriteNotes } from "../client/rebase/write-notes.ts";
 import { GroupTable } from "./lifecycle/group-table.ts";
 import { SweepPace } from "./lifecycle/sweep-pace.ts";
 import { Housekeeping } from "./lifecycle/housekeeping.ts";
@@ -31,7 +30,6 @@ import { SyncWatch } from "./peers/sync-watch.ts";
 import { type SyncParts, createSyncParts } from "./sync/sync-parts.ts";
 import { WHOLE_VECTOR_ACTORS_MAX } from "./sync/short-vectors.ts";
 import { nodeDigits } from "./node-name.ts";
-import { endParts } from "../client/protocol/writes/deleted-writes.ts";
 import { steadyClock } from "./steady-clock.ts";
 import { StepQueue } from "./steps.ts";
 import { TickClock } from "./tick-clock.ts";
@@ -47,6 +45,8 @@ export interface RoleEnvironment extends CoreOptions, SyncParts {
   readonly owner: Core;
   readonly table: GroupTable;
   readonly levels: OwnLevels;
+  /** The wall clock as writes see it; see `TickClock`. */
+  readonly writeNow: () => number;
   endProbes(key?: string): void;
   /** Something is to be sent. */
   wake(): void;
@@ -71,13 +71,6 @@ export class Core {
   declare readonly broadcasts: Broadcasts;
   declare readonly watch: SyncWatch;
   declare readonly unseen: UnseenWrites;
-  readonly notes: WriteNotes = new WriteNotes(
-    (note) => {
-      this.pipeline.note(note);
-      this.#wake();
-    },
-    () => this.#tickClock.now(),
-  );
   readonly counts: Counts = noCounts();
   readonly #housekeeping: Housekeeping;
   readonly #backpressure: Backpressure;
@@ -140,6 +133,7 @@ export class Core {
       owner: this,
       table: this.table,
       levels: this.levels,
+      writeNow: this.#tickClock.now,
       endProbes: (key) => this.#protocol.endProbes(key),
       wake: this.#wake,
     });
@@ -201,15 +195,10 @@ export class Core {
       pipeline: this.pipeline,
       unseen: this.unseen,
       steps: this.steps,
-      Engine: options.Engine,
+      engineCreated: options.engineCreated,
       engine: {
         limits: options.limits,
         unacknowledgedMax: () => this.role.unacknowledgedMax ?? Number(this.selection.isPartial),
-        sentBytesMax: () => this.#sentBytesMax,
-        noted: (key, event, note) => {
-          const group = this.groups.get(key);
-          if (this.isJudged && group !== undefined) this.notes.add(group, event, note);
-        },
         wrote: (key, run, isNew) => this.role.wrote?.(this.groups.get(key) as Group, run, isNew),
         isReadOnly: (key) => this.levels.get(key) === "read" || this.levels.get(key) === "none",
         recounts: options.features?.includes("vouching") ?? true,
@@ -219,7 +208,6 @@ export class Core {
         checkMembership: (group) => options.checkMembership(group),
         builders: new RunBuilders(),
         dirty: (key) => this.#dirty(key),
-        resent: (key, held) => this.#effects.resent?.(this.groups.get(key) as Group, held),
         tellWritten: (key) => this.tellWritten(this.groups.get(key) as Group),
         notice: this.#notice,
       },
@@ -248,15 +236,6 @@ export class Core {
       },
       wake: this.#wake,
     });
-  }
-
-  get #sentBytesMax(): number {
-    return this.role.messageBytesMax ?? this.#options.sentBytesMax?.() ?? Number.POSITIVE_INFINITY;
-  }
-
-  /** Whether a server can refuse this node's writes: on a client, and in its tabs. */
-  get isJudged(): boolean {
-    return Number.isFinite(this.#sentBytesMax);
   }
 
   /**
@@ -306,7 +285,6 @@ export class Core {
       storage: this.pipeline,
       enterEpoch: (group, ref, theirs) => this.table.enterEpoch(group, ref, theirs),
       unseen: this.unseen,
-      notes: this.notes,
       watch: this.watch,
       counts: this.counts,
       compared: (group, isHeld) => this.table.compared(group, isHeld),
@@ -413,8 +391,7 @@ export class Core {
   delete(group: Group, then: () => void): void {
     if (group.phase !== "deleted") {
       this.role.deleting?.(group);
-      // Also without a link, as in a guest's store.
-      endParts(this.notes, group, this.selection.owesEpoch(group));
+      this.role.provisional?.deleting(group);
     }
     this.table.delete(group, () => {
       this.role.deleted?.(group);

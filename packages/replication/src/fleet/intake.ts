@@ -85,7 +85,7 @@ export class Intake {
 
   /** Replaces the state of a group by that of a whole read. Open handles continue. */
   reload(followed: Followed, group: Group, ref: GroupRef, whole: Decoded | undefined): void {
-    this.#environment.core.table.replace(group, ref, { state: undefined, movesAside: false, tellsWatchers: true });
+    this.#environment.core.table.replace(group, ref, { tellsWatchers: true });
     const { engine } = group;
     if (whole === undefined) this.takeNothing(followed);
     else this.take(followed, whole);
@@ -197,7 +197,7 @@ export class Intake {
     if (epoch === group.epoch) {
       const message = `was created as ${type} by another server, and as ${group.typeName} here`;
       this.#notice("TYPE_CONFLICT", key, message);
-      table.replace(group, { key, type, epoch }, { state: undefined, movesAside: false, tellsWatchers: false });
+      table.replace(group, { key, type, epoch }, { tellsWatchers: false });
     } else {
       // The journal had all other writes, so the core need not move them aside.
       [group.isUnseen, group.wasSeen] = [false, true];

@@ -77,7 +77,7 @@ export class UserWrites {
     const charged = (mutator: unknown): Results => {
       if (event !== undefined) this.accounts?.charge(user, engine, event.delta.length, () => [event]);
       const results = prepared(mutator);
-      const [bytes] = engine.eventBytes;
+      const bytes = engine.openBytes;
       if (event === undefined && bytes > 0) this.accounts?.charge(user, engine, bytes);
       return results;
     };

@@ -21,6 +21,7 @@ import { WRITE_NOTE } from "../client/rebase/write-notes.ts";
 import { nodeBytes } from "../core/node-name.ts";
 import type { NoticeSubject } from "../core/notice.ts";
 import { ServerLink } from "../client/protocol/link.ts";
+import { ProvisionalWrites } from "../client/rebase/provisional-writes.ts";
 import type { CoreRole } from "../core/core-role.ts";
 import { closed } from "../error.ts";
 import { silentLogger } from "../logger.ts";
@@ -55,7 +56,7 @@ export interface DriverParts {
 }
 
 /** What a role, and the services of `createNode`, add to the driver and its core. The constructor calls only `createRole`. */
-export interface DriverHooks extends Pick<CoreOptions, "sentBytesMax" | "storesStates" | "unstoredRuns"> {
+export interface DriverHooks extends Pick<CoreOptions, "storesStates" | "unstoredRuns"> {
   readonly isClient?: boolean;
   readonly createRole?: (environment: RoleEnvironment) => CoreRole;
   /** Writes a commit in place of the storage. */
@@ -79,6 +80,8 @@ export class Driver {
   declare readonly storage: BaseGroupStorage;
   declare readonly core: Core;
   declare readonly serverLink: ServerLink | undefined;
+  /** Undefined on a member. */
+  readonly provisional: ProvisionalWrites | undefined;
   declare readonly setAside: SetAside;
   readonly subscriptions: Subscriptions = new Subscriptions(this);
   /** Notices since the start, by code. */
@@ -107,6 +110,7 @@ export class Driver {
     this.setAside = new SetAside(storage);
     this.core = new Core(this.#coreOptions(pins, writer), hooks.createRole);
     if (this.core.role instanceof ServerLink) this.serverLink = this.core.role;
+    if (this.core.role.provisional instanceof ProvisionalWrites) this.provisional = this.core.role.provisional;
   }
 
   #coreOptions(pins: readonly string[], writer: PeerId): CoreOptions {
@@ -136,7 +140,6 @@ export class Driver {
       },
       publishesAtOnce: (domain, key) => policyOf(options, domain, key).publish === "at-once",
       limits: options.limits,
-      sentBytesMax: () => this.#hooks.sentBytesMax?.() ?? Number.POSITIVE_INFINITY,
       syncIntervalMs: options.syncIntervalMs,
       heartbeatMs: options.heartbeatMs,
       snapshotIntervalMs: (domain, key) => policyOf(options, domain, key).snapshotIntervalMs,
@@ -262,8 +265,8 @@ export class Driver {
    * loaded next, in the background. `domain` limits it to one domain, and `isNew` to the rows that the core lacks.
    */
   async list(signal: AbortSignal | undefined, domain?: string, isNew?: (row: CatalogueRow) => boolean): Promise<void> {
-    for (const note of this.core.isJudged ? await this.listNotes(WRITE_NOTE) : []) {
-      if (domain === undefined || domain === domainOf(note.id)) this.core.notes.take(note, false);
+    for (const note of this.provisional?.isJudged ? await this.listNotes(WRITE_NOTE) : []) {
+      if (domain === undefined || domain === domainOf(note.id)) this.provisional?.notes.take(note, false);
     }
     const first: string[] = [];
     const options = { deleted: true, journalled: true, ...(signal && { signal }), ...(domain && { prefix: [domain] }) };

@@ -1,4 +1,5 @@
 import { type BaseGroupStorage, type GroupId, encodeGroupId } from "@coppice/storage";
+import type { ProvisionalWrites } from "../client/rebase/provisional-writes.ts";
 import type { Core } from "../core/core.ts";
 import { roundPrefix } from "../client/rebase/set-aside-writes.ts";
 import { findSuperseded } from "../replica/superseded.ts";
@@ -7,6 +8,7 @@ import type { SetAside } from "./set-aside.ts";
 /** The part of `Driver` that a removal needs. The driver removes states itself, so it cannot be imported here. */
 export interface RemovalEnvironment {
   readonly core: Core;
+  readonly provisional: ProvisionalWrites | undefined;
   readonly setAside: SetAside;
   committed(): Promise<BaseGroupStorage>;
   tellTick(): void;
@@ -22,7 +24,7 @@ export async function removeSuperseded(
   epoch: number,
   serial?: number,
 ): Promise<boolean> {
-  driver.core.table.setAside.shared.delete(encodeGroupId(id));
+  driver.provisional?.setAside.shared.delete(encodeGroupId(id));
   const storage = await driver.committed();
   const state = await findSuperseded(storage, id, epoch, serial);
   if (state === undefined) return false;

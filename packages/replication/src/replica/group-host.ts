@@ -260,7 +260,7 @@ export class GroupHost {
 
   /** A client reports a refusal only if it is final, and the caller can look the write up in `node.superseded()`. */
   #fail(error: Error & { readonly code?: unknown }): never {
-    if (this.#core.isJudged && (error?.code === "FORBIDDEN" || error?.code === "WRITE_REFUSED")) {
+    if (this.#core.role.provisional?.isJudged && (error?.code === "FORBIDDEN" || error?.code === "WRITE_REFUSED")) {
       if (this.environment.isClosing) throw closed();
       // The journal still has the write, so the next start would send it again.
       this.checkStored();

@@ -1,9 +1,10 @@
 // For a layer above that mirrors a group, as a table does: writes that stay open, and the keys that others change.
 import type { AnyCrdtType, Dot } from "@coppice/crdt";
+import { asProvisional } from "../client/rebase/provisional-engine.ts";
 import type { Origin } from "../core/group/changes.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { spansRestore } from "../core/group/restored-epoch.ts";
-import { writeNumber } from "../core/group/write-ids.ts";
+import { writeNumber } from "../client/write-ids.ts";
 import type { Part, WriteNote } from "../client/rebase/write-notes.ts";
 import type { GroupHost } from "./group-host.ts";
 import { Presence } from "./presence.ts";
@@ -52,7 +53,7 @@ export function unchangedWrite(
 /** Whether a replica has writes that a server may still refuse; undefined on a member. */
 export function hasUnconfirmed(replica: Replica<unknown, unknown>): boolean | undefined {
   const engine = Replica.host(replica).engine();
-  return engine.isJudged ? engine.unconfirmedFrom !== undefined : undefined;
+  return asProvisional(engine)?.isJudged ? engine.unconfirmedFrom !== undefined : undefined;
 }
 
 /**
@@ -86,9 +87,8 @@ export class OpenWrite<Mutator> {
   /** Whether a writer that can divide its work should end this event. Never on a member. */
   get isLarge(): boolean {
     // A link that breaks loses all of an event, and the next write may be large.
-    if (!this.#engine.isJudged) return false;
-    const [bytes, max] = this.#engine.eventBytes;
-    return bytes >= Math.min(max / 32, LARGE_EVENT_BYTES);
+    if (!asProvisional(this.#engine)?.isJudged) return false;
+    return this.#engine.openBytes >= Math.min(this.#engine.deltaBytesMax() / 32, LARGE_EVENT_BYTES);
   }
 
   get isPrechecked(): boolean {
@@ -102,7 +102,7 @@ export class OpenWrite<Mutator> {
 
   /** Throws `LIMIT_EXCEEDED` if `commit` would. */
   check(): void {
-    const oversize = this.#engine.oversize();
+    const oversize = asProvisional(this.#engine)?.oversize();
     if (oversize !== undefined) throw oversize;
   }
 
@@ -144,7 +144,7 @@ export class OpenWrite<Mutator> {
     const isMove = writes.some(removes);
     for (const [index, { write, event }] of made.entries()) {
       const listed = index === 0 || parts.length <= LISTED_MAX ? parts : parts.slice(0, 1);
-      write.#engine.noted(event, {
+      asProvisional(write.#engine)?.noted(event, {
         ...(parts.length > 1 && { parts: listed }),
         ...(isMove && { removes: removes(write) }),
         ...intent,

@@ -10,6 +10,7 @@
 import { type Dot, Reader, SEQ_MAX, VersionVector, Writer, fromBase64, toBase64 } from "@coppice/crdt";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { urlToBase64 } from "../bytes.ts";
+import { asProvisional } from "../client/rebase/provisional-engine.ts";
 import { ALL_ACTORS, type Point } from "../core/sync/catch-up.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { ReplicationError } from "../error.ts";
@@ -62,7 +63,8 @@ export function replicaToken(engine: GroupEngine, latest: readonly Dot[] = engin
   const isLong = latest.length > FRONTIER_MAX;
   for (const { actor, seq } of isLong ? latest.slice(-NAMED_OF_LONG) : latest) vector.set(actor, seq);
   if (engine.isDocument && engine.unconfirmedFrom !== undefined)
-    for (const event of latest) if (engine.incarnation.isOwn(event.actor)) engine.noted(event, { isInToken: true });
+    for (const event of latest)
+      if (engine.incarnation.isOwn(event.actor)) asProvisional(engine)?.noted(event, { isInToken: true });
   if (isLong) vector.set(ALL_ACTORS, Math.min(SEQ_MAX, engine.vector.total()));
   return encodeInOrder([[engine.key, { epoch: engine.epoch, vector }]]);
 }

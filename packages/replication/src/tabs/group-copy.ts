@@ -1,6 +1,8 @@
 // A tab's side of one group that it has open.
 import { type Dot, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
+import { asProvisional } from "../client/rebase/provisional-engine.ts";
+import type { ProvisionalWrites } from "../client/rebase/provisional-writes.ts";
 import type { Group } from "../core/directory/group.ts";
 import { type RunEvent, eventsOfAll } from "../core/events/run-parts.ts";
 import { Run } from "../core/events/run.ts";
@@ -9,7 +11,7 @@ import type { StateTransfer } from "../core/group/changes.ts";
 import type { Rebase } from "../client/rebase/rebase.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
 import { DEPENDS, setAsideWrite } from "../client/rebase/set-aside-writes.ts";
-import { HeldWrites, holdsNumber, writeNumber } from "../core/group/write-ids.ts";
+import { HeldWrites, holdsNumber, writeNumber } from "../client/write-ids.ts";
 import { type Outcome, deletedIn } from "../client/rebase/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
@@ -18,6 +20,9 @@ import type { PeerId } from "../transport.ts";
 import type { HolderLink } from "./holder-link.ts";
 import { type Copy, type Update, unpack } from "./messages.ts";
 import { renamed } from "./released-renames.ts";
+
+/** What a copy needs of its `TabDriver`. */
+type CopyDriver = Driver & { readonly provisional: ProvisionalWrites; resets: number; renewals: number };
 
 export class GroupCopy {
   declare readonly group: Group;
@@ -38,7 +43,7 @@ export class GroupCopy {
   resets: number | undefined = 0;
   /** A reset that the holder could not store, and the updates after it. They are void under the next holder. */
   postponed: Update[] = [];
-  readonly #driver: Driver & { resets: number; renewals: number };
+  readonly #driver: CopyDriver;
   readonly #link: HolderLink;
   /** What the holder is known to have; undefined until the group is loaded. */
   #held: VersionVector | undefined;
@@ -57,7 +62,7 @@ export class GroupCopy {
   readonly #ownPresence = new Map<string, Uint8Array>();
   #presence: ReadonlyMap<PeerId, Uint8Array> = new Map();
 
-  constructor(group: Group, driver: Driver & { resets: number; renewals: number }, link: HolderLink) {
+  constructor(group: Group, driver: CopyDriver, link: HolderLink) {
     this.group = group;
     this.origin = `${driver.id}/${link.tab}`;
     this.#driver = driver;
@@ -135,7 +140,7 @@ export class GroupCopy {
     this.resets = update.resets;
     if (update.isReset) this.#reset(update, state);
     else if (state !== undefined) group.engine?.joinState(state, state.decoded);
-    const { engine } = group;
+    const engine = asProvisional(group.engine);
     for (const run of chainRuns(decodeAll(update.runs))) {
       engine?.receive(run, "holder", false);
       if (engine?.incarnation.isOwn(run.actor)) this.#unconfirmed.push(run);
@@ -166,7 +171,8 @@ export class GroupCopy {
 
   #reset(update: Update, state: StateTransfer | undefined): void {
     const { group } = this;
-    const { table, levels, notes, isJudged } = this.#driver.core;
+    const { levels } = this.#driver.core;
+    const { notes, isJudged } = this.#driver.provisional;
     const { engine, epoch } = group;
     this.#driver.resets++;
     const own = engine?.issued;
@@ -211,7 +217,7 @@ export class GroupCopy {
     const keepsEdits = this.#mustBeReset() || (update.rebase?.keepsEdits ?? update.level === "read");
     levels.setAltered(group.key, false);
     if (movesAside) void this.#awaitState();
-    table.replace(group, update, {
+    this.#driver.provisional.replace(group, update, {
       serial: update.rebase?.serial,
       state,
       rebase,
@@ -231,7 +237,7 @@ export class GroupCopy {
   #settle(update: Update, epoch: number, held: VersionVector, givenUp: readonly Dot[]): void {
     const { group } = this;
     const told = new Map(update.rebase?.notes);
-    const { notes } = this.#driver.core;
+    const { notes } = this.#driver.provisional;
     for (const [settle, event] of this.awaited) {
       // The server may refuse the deletion and have the write, which any holder learns.
       if (deletedIn(told, event)) continue;
@@ -266,7 +272,7 @@ export class GroupCopy {
     runs: readonly Run[],
     seen: readonly RunEvent[],
   ): Rebase | undefined {
-    const { engine } = this.group;
+    const engine = asProvisional(this.group.engine);
     if (engine === undefined || (engine.epoch !== epoch && !this.#keepsFirstWrites(epoch, base))) return undefined;
     if (engine.typeName !== type || level === "read" || level === "none") return undefined;
     if (runs.length === 0) return undefined;
@@ -278,7 +284,7 @@ export class GroupCopy {
       seen: rebase?.notes && !engine.isDocument ? seen : undefined,
       mayWrite: true,
       isExcluded: () => false,
-      notes: this.#driver.core.notes.in(this.group),
+      notes: this.#driver.provisional.notes.in(this.group),
       renamed: (event, isCopy) => renamed(rebase?.notes === undefined ? (rebase?.renames ?? []) : [], event, isCopy),
       shift: rebase?.shift,
     });
@@ -289,7 +295,7 @@ export class GroupCopy {
     const held = this.#held;
     if (this.group.epoch !== 1 || held === undefined || base?.vector.includes(held) !== true) return false;
     // A re-created group has events of the former epoch only if a new member has brought them.
-    return isRestoredEpoch(epoch) || (held.size > 0 && !this.#driver.core.isJudged);
+    return isRestoredEpoch(epoch) || (held.size > 0 && !this.#driver.provisional.isJudged);
   }
 
   /** Takes the runs that this tab has made from those of a commit. */

@@ -85,10 +85,10 @@ export class HolderCalls {
     aside: readonly Packed<GroupSnapshot>[],
     notes: readonly GroupNote[] = [],
   ): Promise<void> {
-    const { core } = this.#driver;
+    const { core, provisional } = this.#driver;
     for (const state of aside) core.pipeline.supersede(unpack(state));
     for (const note of notes) {
-      if (note.name.startsWith(WRITE_NOTE)) core.notes.take(note, true);
+      if (provisional && note.name.startsWith(WRITE_NOTE)) provisional.notes.take(note, true);
       else core.pipeline.note(note);
     }
     const taken = copies.map(async (copy) => {
@@ -153,10 +153,10 @@ export class HolderCalls {
   /** Released holders ignore `isPast`, and wait for the event alone. */
   acknowledge(signal: AbortSignal, key: string, event: Issued, options: MutateOptions, isPast: boolean): Promise<void> {
     const { group, host } = this.#of(key);
-    const { notes, role } = this.#driver.core;
-    const held = isPast ? undefined : notes.outcomeOf(group, event);
+    const { provisional, serverLink } = this.#driver;
+    const held = isPast ? undefined : provisional?.notes.outcomeOf(group, event);
     // An earlier holder has got the confirmation, which a server does not repeat at the level `none`.
-    const isConfirmed = held !== undefined && "actor" in held && role.isConfirmed?.(group, held) === true;
+    const isConfirmed = held !== undefined && "actor" in held && serverLink?.isConfirmed(group, held) === true;
     return host.acknowledgeAgain(isConfirmed ? held : event, { ...options, signal }, isPast || isConfirmed);
   }
 

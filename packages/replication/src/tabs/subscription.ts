@@ -1,5 +1,6 @@
 // The holder's side of one group that one tab has open.
 import { VersionVector } from "@coppice/crdt";
+import { asProvisional } from "../client/rebase/provisional-engine.ts";
 import { copyMeta } from "./copy-meta.ts";
 import type { Core } from "../core/core.ts";
 import type { Group, GroupView } from "../core/directory/group.ts";
@@ -7,7 +8,7 @@ import { RunCollector, eventsOf } from "../core/events/run-parts.ts";
 import { Run } from "../core/events/run.ts";
 import { chainRuns } from "../core/events/upcoming.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
-import { HeldWrites, writeNumber } from "../core/group/write-ids.ts";
+import { HeldWrites, writeNumber } from "../client/write-ids.ts";
 import { stateToKeep } from "../core/group/kept-state.ts";
 import type { Driver } from "../node/driver.ts";
 import type { GroupHost } from "../replica/group-host.ts";
@@ -87,8 +88,10 @@ export class Subscription {
     for (const run of chainRuns(owners?.size ? decoded.flatMap((each) => byOwner(each, owners)) : decoded)) {
       const { actor, lastSeq } = run;
       // An earlier holder has taken the run, and has rebased it or set it aside.
-      const isCopied = this.#core.isJudged && new HeldWrites(engine.vector).findOther(actor, run.firstSeq, lastSeq);
-      const isOmitted = !this.#told && [...eventsOf(run)].some((event) => this.#core.notes.of(this.group, event)?.time);
+      const isCopied =
+        this.#driver.provisional?.isJudged && new HeldWrites(engine.vector).findOther(actor, run.firstSeq, lastSeq);
+      const isOmitted =
+        !this.#told && [...eventsOf(run)].some((event) => this.#driver.provisional?.notes.of(this.group, event)?.time);
       const isNew = !this.#taken.covers(actor, lastSeq);
       const last = { actor, seq: lastSeq };
       const authors = engine.vector.covers(actor, lastSeq) ? undefined : this.#driver.serverLink?.writes.authors;
@@ -160,19 +163,21 @@ export class Subscription {
     const { group } = this;
     const former = this.#vector.clone();
     former.merge(this.#taken);
-    const held = this.#core.notes.confirmed(group);
+    const notes = this.#driver.provisional?.notes;
+    const engine = asProvisional(group.engine);
+    const held = notes?.confirmed(group) ?? new VersionVector();
     held.merge(group.vector);
     held.merge(this.#adopted);
     return {
       vector: [...this.#taken],
       held: [...held],
-      notes: [...this.#core.notes.in(group)],
-      serial: this.#core.table.setAside.nextSerial(),
+      notes: [...(notes?.in(group) ?? [])],
+      serial: this.#core.table.nextSerial(),
       renames: renamesIn(group.vector, former),
       isFirst: !this.#told,
       isSole: this.#driver.serverLink?.outbox.record.isSole,
-      shift: group.engine?.shift,
-      keepsEdits: group.engine?.keepsEdits,
+      shift: engine?.shift,
+      keepsEdits: engine?.keepsEdits,
     };
   }
 

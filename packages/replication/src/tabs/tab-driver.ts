@@ -1,11 +1,13 @@
 // Keeps a tab's core in step with the holder's: its catalogue, and the groups that the tab has open.
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type BaseGroupStorage, type GroupCommit, type GroupNote, encodeGroupId } from "@coppice/storage";
+import { asProvisional } from "../client/rebase/provisional-engine.ts";
+import { ProvisionalWrites } from "../client/rebase/provisional-writes.ts";
 import type { Group } from "../core/directory/group.ts";
 import { eventsOfAll } from "../core/events/run-parts.ts";
 import { decodeRuns } from "../core/events/run.ts";
 import { keptBody } from "../core/group/kept-state.ts";
-import { writeNumber } from "../core/group/write-ids.ts";
+import { writeNumber } from "../client/write-ids.ts";
 import { recordOf } from "../client/rebase/write-notes.ts";
 import { Driver, type DriverHooks, type DriverParts } from "../node/driver.ts";
 import type { SaveFacts } from "../node/role.ts";
@@ -17,6 +19,7 @@ import { type Copy, type HolderStatus, type News, type Row, type Update, pack } 
 import { TabHost } from "./tab-host.ts";
 
 export class TabDriver extends Driver {
+  declare readonly provisional: ProvisionalWrites;
   declare readonly link: HolderLink;
   declare holder: HolderStatus;
   /** How often a copy has been replaced. */
@@ -35,7 +38,11 @@ export class TabDriver extends Driver {
       ...hooks,
       isClient: holder.sentBytesMax !== undefined,
       storesStates: false,
-      sentBytesMax: () => this.holder.sentBytesMax ?? Number.POSITIVE_INFINITY,
+      createRole: (environment) => {
+        const role = hooks.createRole?.(environment) ?? {};
+        role.provisional = new ProvisionalWrites(environment, () => this.holder.sentBytesMax ?? Infinity);
+        return role;
+      },
     });
     this.link = link;
     this.holder = holder;
@@ -69,7 +76,7 @@ export class TabDriver extends Driver {
     for (const [key, copy] of this.copies) {
       if (copy.group.handles > 0 || copy.calls > 0 || copy.hasUnstored || copy.group.phase === "loading") continue;
       this.copies.delete(key);
-      this.core.notes.unload(key);
+      this.provisional.notes.unload(key);
       this.#unload(copy.group);
       this.link.post("release", [key]);
     }
@@ -114,7 +121,7 @@ export class TabDriver extends Driver {
   #unstoredNotes(): GroupNote[] {
     return [...this.copies.values()].flatMap((copy) =>
       eventsOfAll(copy.unstoredRuns()).flatMap((event) => {
-        const note = this.core.notes.of(copy.group, event);
+        const note = this.provisional.notes.of(copy.group, event);
         return note ? recordOf(copy.group.id, writeNumber(event), note) : [];
       }),
     );
@@ -129,7 +136,7 @@ export class TabDriver extends Driver {
 
   apply({ welcome, isUnstored, status, rows, forgotten, updates, notices }: News): void {
     if (this.holder.user !== undefined && this.holder.user !== status.user)
-      for (const { engine } of this.core.active) engine?.dropHeldEdits();
+      for (const { engine } of this.core.active) asProvisional(engine)?.dropHeldEdits();
     const { owner } = this.holder;
     this.holder = status;
     this.core.role.restores?.follow(status.restore);

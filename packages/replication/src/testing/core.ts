@@ -20,7 +20,7 @@ export { RunBuilder } from "../core/events/run-builder.ts";
 export { recoverVector } from "../core/wire/vector-sketch.ts";
 export { markProcess, markRecounting } from "../core/group/actor-layout.ts";
 export { retrySoon } from "../client/protocol/writes/group-writes.ts";
-export { writeNumber } from "../core/group/write-ids.ts";
+export { writeNumber } from "../client/write-ids.ts";
 export { Sketch } from "../core/wire/sketch.ts";
 
 /** Releases require `discovered`, which only the core of a member calls. */

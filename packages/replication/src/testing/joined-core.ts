@@ -4,7 +4,7 @@ import { type ClientRoleEnvironment, ServerLink } from "../client/protocol/link.
 import type { CoreOptions as BaseOptions } from "../core/core-options.ts";
 import { Core as BaseCore } from "../core/core.ts";
 import { ChangeLog } from "../core/directory/change-log.ts";
-import { ReleasedEngine } from "../core/group/released-engine.ts";
+import { addReleasedMethods } from "../core/group/released-engine.ts";
 import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol, type ServingEnvironment, membersOf } from "../core/member-protocol.ts";
 import { type ClientProtocol, clientsOf } from "../serving/protocol.ts";
@@ -22,7 +22,7 @@ export class Core extends BaseCore {
 
   constructor(options: CoreOptions) {
     const { client } = options;
-    super({ ...options, Engine: ReleasedEngine }, (parts) =>
+    super({ ...options, engineCreated: addReleasedMethods }, (parts) =>
       client === undefined ? new MemberProtocol(parts) : new ServerLink(parts, client),
     );
     if (this.members === undefined) this.table.changeListeners.add((key) => this.changes.note(key));

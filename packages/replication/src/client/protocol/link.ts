@@ -1,14 +1,15 @@
 // A client's side of the link to the member that serves it.
-import type { Dot } from "@coppice/crdt";
+import type { Dot, VersionVector } from "@coppice/crdt";
 import { type CatalogueRow, decodeGroupKey, domainOf, formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "../../error.ts";
 import type { Link } from "../../transport.ts";
 import type { CoreRole, Extras } from "../../core/core-role.ts";
+import type { RoleEnvironment } from "../../core/core.ts";
 import { type Group, refOf } from "../../core/directory/group.ts";
 import { isPrefix } from "../../core/directory/selections.ts";
 import type { Run } from "../../core/events/run.ts";
 import type { FreshRun } from "../../core/group/changes.ts";
-import type { CoreEnvironment } from "../../core/peers/core-environment.ts";
+import { isRestoredEpoch, spansRestore } from "../../core/group/restored-epoch.ts";
 import type { Peer } from "../../core/peers/peer.ts";
 import { SERVER_HELLO } from "../../core/sync/peer-protocol.ts";
 import { CLIENT_FRAGMENT_BYTES } from "../../core/wire/frames.ts";
@@ -30,11 +31,13 @@ import { mayBeRecreated } from "./writes/authors.ts";
 import { Outbox, type OutboxEnvironment } from "./writes/outbox.ts";
 import { OwnCredentials, type OwnCredentialsEnvironment } from "./own-credentials.ts";
 import type { OwnLevel } from "../../core/own-levels.ts";
-import { OwnWrites, type OwnWritesEnvironment } from "./writes/own-writes.ts";
+import { OwnWrites } from "./writes/own-writes.ts";
 import type { RetainedRunsEnvironment } from "./writes/retained-runs.ts";
 import { Retention } from "./writes/retention.ts";
 import type { Commit } from "../../core/lifecycle/commit-contents.ts";
 import { PartialMessages } from "../../core/wire/partial-messages.ts";
+import { ProvisionalWrites } from "../rebase/provisional-writes.ts";
+import type { ClientCore } from "./client-core.ts";
 import { ServerClock } from "./server-clock.ts";
 
 /** What a core needs to be a client. */
@@ -50,12 +53,6 @@ export interface ClientRoleEnvironment
   unserved?(domain: string): void;
   /** Called before a rebase, so that the tab that holds the store can look for the keys of an encrypted group. */
   findKeys?(group: Group): void;
-}
-
-export interface ServerLinkEnvironment extends OwnWritesEnvironment {
-  readonly core: CoreEnvironment;
-  /** Ends the questions whether the server knows a group, or any group; see `PeerProtocol.probe`. */
-  endProbes(key?: string): void;
 }
 
 /** A client compares once in this many intervals: its server pushes, and says when something was lost. */
@@ -78,9 +75,10 @@ export class ServerLink implements CoreRole {
   readonly unacknowledgedMax: number = Number.POSITIVE_INFINITY;
   readonly assumedHello: Hello = SERVER_HELLO;
   declare readonly extras: Extras | undefined;
+  readonly provisional: ProvisionalWrites;
   readonly #client: ClientRoleEnvironment;
-  readonly #core: CoreEnvironment;
-  readonly #environment: ServerLinkEnvironment;
+  readonly #core: ClientCore;
+  readonly #environment: RoleEnvironment;
   declare readonly credentials: OwnCredentials;
   declare readonly writes: OwnWrites;
   declare readonly outbox: Outbox;
@@ -113,8 +111,9 @@ export class ServerLink implements CoreRole {
   /** Those of the reply that comes next. */
   #users: readonly string[] | undefined;
 
-  constructor(environment: ServerLinkEnvironment, client: ClientRoleEnvironment, extras?: Extras) {
-    const core = (this.#core = environment.core);
+  constructor(environment: RoleEnvironment, client: ClientRoleEnvironment, extras?: Extras) {
+    this.provisional = new ProvisionalWrites(environment, () => this.messageBytesMax);
+    const core = (this.#core = { ...environment.core, notes: this.provisional.notes });
     this.#environment = environment;
     this.#client = client;
     this.extras = extras;
@@ -130,6 +129,7 @@ export class ServerLink implements CoreRole {
     this.retention = new Retention(core, environment, client, this);
     this.writes = new OwnWrites(core, environment, {
       client,
+      provisional: this.provisional,
       outbox: this.outbox,
       clock: this.clock,
       retention: this.retention,
@@ -234,8 +234,16 @@ export class ServerLink implements CoreRole {
     return !this.hasUnsent(group) && !group.engine?.ownRuns().some((run) => run.actor === actor && run.firstSeq <= seq);
   }
 
-  isSettled(group: Group): boolean {
-    return !this.writes.isUnsettled(group);
+  safeEvents(
+    group: Group,
+    ref: GroupRef,
+    theirs?: VersionVector,
+    deleted?: VersionVector,
+  ): VersionVector | "all" | undefined {
+    // A deletion takes confirmed writes with it, also if the server no longer knows what it has deleted.
+    if (!this.writes.isUnsettled(group) && !spansRestore(group.epoch, ref.epoch) && !deleted?.size) return "all";
+    // A restored state may have a write whose confirmation was lost.
+    return isRestoredEpoch(ref.epoch) ? theirs : undefined;
   }
 
   hasOtherAuthors(group: Group): boolean {
@@ -692,6 +700,6 @@ export class ServerLink implements CoreRole {
     if (group.handles === 0 && !this.#held.has(group.key)) table.forget(group, () => {});
     // A page may keep its handle for weeks.
     else if (levels.get(group.key) === "none" && group.engine?.isEmpty === false)
-      table.replace(group, refOf(group), { state: undefined, movesAside: false, tellsWatchers: false });
+      table.replace(group, refOf(group), { tellsWatchers: false });
   }
 }

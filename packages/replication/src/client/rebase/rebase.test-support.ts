@@ -29,8 +29,9 @@ import { RunBuilders } from "../../core/events/run-builder.ts";
 import { Run } from "../../core/events/run.ts";
 import { DEFAULT_LIMITS } from "../../core/limits.ts";
 import type { RebaseRequest } from "./rebase.ts";
-import { GroupEngine } from "../../core/group/engine.ts";
-import { writeNumber } from "../../core/group/write-ids.ts";
+import type { GroupEngine } from "../../core/group/engine.ts";
+import { writeNumber } from "../write-ids.ts";
+import { ProvisionalEngine } from "./provisional-engine.ts";
 import type { WriteNote } from "./write-notes.ts";
 
 export const START = 1_800_000_000_000;
@@ -51,7 +52,7 @@ export class Copies {
   }
 
   /** A copy on the node of this number, with the state of `from`. */
-  copy(node: number, from?: GroupEngine, { aheadMs = 0, bytesMax = Infinity } = {}): GroupEngine {
+  copy(node: number, from?: GroupEngine, { aheadMs = 0, bytesMax = Infinity } = {}): ProvisionalEngine {
     const actorOf = (serial: number) =>
       createActor(new Uint8Array(8).fill(node), Uint8Array.of(0, 0, serial >> 8, serial, 0, 0, serial >> 8, serial));
     const actor = actorOf(++this.#actors);
@@ -64,13 +65,20 @@ export class Copies {
       sentBytesMax: () => bytesMax,
       isReadOnly: () => false,
       noted: (_key: string, event: Dot, note: WriteNote) => void this.notes.set(writeNumber(event), note),
+      resent() {},
       wrote() {},
       altered() {},
       checkMembership() {},
       dirty() {},
       notice() {},
     };
-    const copy = new GroupEngine(environment, "k", emptyMeta("k", "k", this.#type.name, 1), this.#type);
+    const copy = new ProvisionalEngine(
+      environment,
+      environment,
+      "k",
+      emptyMeta("k", "k", this.#type.name, 1),
+      this.#type,
+    );
     if (from !== undefined) join(copy, from);
     return copy;
   }
@@ -86,7 +94,7 @@ export function deliver(into: GroupEngine, runs: readonly Run[]): void {
 }
 
 /** Rebases a client's runs on the server's state, and delivers the result. */
-export function rebase(client: GroupEngine, engine: GroupEngine, more: Partial<RebaseRequest> = {}) {
+export function rebase(client: ProvisionalEngine, engine: GroupEngine, more: Partial<RebaseRequest> = {}) {
   const base = engine.stateFor(new VersionVector());
   const result = client.rebase({
     base,

@@ -23,6 +23,7 @@ import { ServerClock } from "../protocol/server-clock.ts";
 import type { Outbox } from "../protocol/writes/outbox.ts";
 import { Copies, HOUR, HOUR_BACK, START, deliver, edit, everything, join, rebase } from "./rebase.test-support.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
+import { fitsMessage } from "./message-sizes.ts";
 
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 const SEEDS = Array.from(
@@ -313,7 +314,7 @@ describe("a Yjs change above the limit", () => {
       /clientMessageBytesMax/,
     );
     write(({ doc }) => doc.getText("text").insert(0, "later"));
-    const isTooLarge = (event: RunEvent): boolean => !client.fits(event, 600);
+    const isTooLarge = (event: RunEvent): boolean => !fitsMessage(client, event, 600);
     expect(rebase(client, engine, { isExcluded: isTooLarge, isTooLarge }).dropped).toBe(1);
     expect(engine.value(type)).toEqual({ text: "later", items: [] });
   });

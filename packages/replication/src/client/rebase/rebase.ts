@@ -21,10 +21,11 @@ import { CausalPast } from "../../core/group/causal-past.ts";
 import type { StateTransfer } from "../../core/group/changes.ts";
 import { concurrencyOf } from "./concurrent-writes.ts";
 import { ZERO_DIGEST } from "../../core/group/digest.ts";
+import { writePart } from "../../core/group/own-events.ts";
 import { type GapFacts, MAY_REMOVE, UNDONE_REMOVALS, markBefore, markOf, markOfLacking } from "./gaps.ts";
 import { replacedBy } from "./restored-writes.ts";
 import { affectedBy, undonePairs } from "./undone-pairs.ts";
-import { HeldWrites, actorsWith, hasCopies, isSame, seqUnder, writeNumber } from "../../core/group/write-ids.ts";
+import { HeldWrites, actorsWith, hasCopies, isSame, seqUnder, writeNumber } from "../write-ids.ts";
 import type { NotesOfGroup, WriteNote } from "./write-notes.ts";
 
 const RUN_BYTES_MAX = 128 * 1024;
@@ -645,11 +646,4 @@ function firstAfter(others: readonly Dot[], events: readonly RunEvent[]): number
     events.findIndex(({ dependencies }) => dependencies.some((each) => isSame(each, other))),
   );
   return indexes.includes(-1) ? Infinity : Math.max(0, ...indexes);
-}
-
-/** Writes a result of a rebaser's `difference` or `divide`. */
-export function writePart(type: AnyCrdtType, state: unknown, part: Uint8Array, transaction: GroupTransaction): void {
-  const rebaser = rebaserOf(type);
-  if (rebaser?.emit === undefined) transaction.delta.raw(part);
-  else rebaser.emit(state, part, transaction);
 }

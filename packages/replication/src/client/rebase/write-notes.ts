@@ -4,7 +4,7 @@ import { type GroupId, type GroupNote, type GroupSnapshot, encodeGroupId } from 
 import { decodeJson, encodeJson } from "../../bytes.ts";
 import { NUMBERS } from "../../core/group/actor-layout.ts";
 import type { StoredWrite } from "./set-aside-writes.ts";
-import { HeldWrites, holdsNumber, writeNumber } from "../../core/group/write-ids.ts";
+import { HeldWrites, holdsNumber, writeNumber } from "../write-ids.ts";
 
 /** How the names of the stored records begin. The number of the write follows. */
 export const WRITE_NOTE = "w";

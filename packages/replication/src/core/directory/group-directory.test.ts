@@ -47,7 +47,6 @@ const keyOf = (index: number): string => encodeGroupId(["words", `group-${index}
 function serverFor(key: string, row: CatalogueRow): GroupEngine {
   const environment = {
     limits: DEFAULT_LIMITS,
-    sentBytesMax: () => Infinity,
     wrote: () => {},
     isReadOnly: () => false,
     altered: () => {},

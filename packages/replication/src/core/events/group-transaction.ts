@@ -2,6 +2,13 @@ import type { Actor, Dot, HybridTime, Transaction, Writer } from "@coppice/crdt"
 import type { RunBuilder } from "./run-builder.ts";
 import type { UndoLog } from "./undo-log.ts";
 
+/** What a type says of an event beyond its delta. The core only passes it on. */
+export interface EventNote {
+  needs?: Dot[];
+  undoes?: Dot[];
+  replaces?: (readonly string[])[];
+}
+
 /** Says whether the group's members are known. */
 interface Membership {
   /** Throws `NO_MEMBERSHIP` unless it is known who else may write. */
@@ -18,7 +25,7 @@ export class GroupTransaction implements Transaction {
   scratch: unknown = undefined;
   touched: Set<string> | undefined = undefined;
   /** What the type has said of the open event. An encrypted type writes that event only when it is settled. */
-  note: { needs?: Dot[]; undoes?: Dot[]; replaces?: (readonly string[])[] } | undefined = undefined;
+  note: EventNote | undefined = undefined;
   unconfirmedFrom: HybridTime | undefined = undefined;
   readonly #undos: UndoLog;
   readonly #membership: Membership | undefined;

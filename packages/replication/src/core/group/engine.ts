@@ -1,8 +1,7 @@
 // The engine of one active group: orders its events and applies them to its CRDT.
-import type { Actor, AnyCrdtType, Dot, Encryption, HybridTime, TimeShift } from "@coppice/crdt";
-import { hybridTime, rebaserOf, recount, VersionVector } from "@coppice/crdt";
+import type { Actor, AnyCrdtType, Encryption, HybridTime } from "@coppice/crdt";
+import { rebaserOf, recount, VersionVector } from "@coppice/crdt";
 import { type GroupMeta, type GroupSnapshot, formatGroupId } from "@coppice/storage";
-import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import type { Steps } from "../steps.ts";
 import {
@@ -20,23 +19,17 @@ import { recentBytesMax } from "../limits.ts";
 import { OwnEvents, callSynchronous, type WriterEnvironment } from "./own-events.ts";
 import { NOTHING_PENDING, type PendingBuffer, keepWaiting } from "./pending.ts";
 import { type Run, RunWalk, decodeRuns } from "../events/run.ts";
-import { type RunEvent, bytesInRun, eventsOfAll, prefixOf } from "../events/run-parts.ts";
+import { type RunEvent, eventsOfAll, prefixOf } from "../events/run-parts.ts";
 import { decodeAhead, upcomingDeltas } from "../events/upcoming.ts";
-import { Rebase, type RebaseRequest } from "../../client/rebase/rebase.ts";
 import { RecentRuns } from "./recent-runs.ts";
-import type { WriteNote } from "../../client/rebase/write-notes.ts";
-import { type Unacknowledged, earliest, unacknowledged } from "./unacknowledged.ts";
+import { type Unacknowledged, unacknowledged } from "./unacknowledged.ts";
 
 /** What an engine is given by its node. */
 export interface EngineEnvironment extends StateEnvironment, WriterEnvironment {
   /** How many own runs to keep in each group until they are acknowledged; see `Unacknowledged`. */
   unacknowledgedMax(): number;
-  /** The largest message in which an own event can leave this node; infinite unless it is a client. */
-  sentBytesMax(): number;
   /** An own run is complete. `isNew`: it cannot have left this node before. */
   wrote(key: string, run: Run, isNew: boolean): void;
-  /** An own event depends on others in a way that its delta does not show. */
-  noted?(key: string, event: Dot, note: WriteNote): void;
   /** Whether this node may only read a group; and that its type has changed the state all the same, without an event. */
   isReadOnly(key: string): boolean;
   altered(key: string): void;
@@ -46,9 +39,9 @@ export interface EngineEnvironment extends StateEnvironment, WriterEnvironment {
   dirty(key: string): void;
   /** Calls the `atOnce` subscribers of a group whose document was edited directly. */
   tellWritten?(key: string): void;
-  /** A document has made events of the edits that it held, which include the set-aside events of `held`. */
-  resent?(key: string, held: VersionVector): void;
 }
+
+export type EngineArguments = ConstructorParameters<typeof GroupEngine>;
 
 /** Nothing; never added to. */
 const NO_FRESH: FreshRun[] = [];
@@ -59,6 +52,9 @@ const NO_FRESH: FreshRun[] = [];
  *
  * Invariants: the version vector is contiguous and causally closed; an event counts in it once the state holds it;
  * equal vectors (at equal type and epoch) mean equal states.
+ *
+ * For example, the vector is {a: 2}, and event b:1 arrives, which depends on a:3. It waits in `pending`, and the caller requests the
+ * gap. When a:3 arrives, both are applied, and the vector is {a: 3, b: 1}. A second copy of a:3 is dropped.
  */
 export class GroupEngine extends GroupState {
   readonly #environment: EngineEnvironment;
@@ -96,17 +92,6 @@ export class GroupEngine extends GroupState {
    * Events may be missing here that a peer has: something was lost in storage, or a pending event could not be applied.
    */
   degraded = false;
-  /** Of the rebase that has made this state. */
-  declare shift: TimeShift | undefined;
-  /** Of the replacement that has made this state; see `Replacement.keepsEdits`. */
-  declare keepsEdits: boolean | undefined;
-  /** The events of the former states whose edits the live document has gone on to hold. */
-  #held: VersionVector | undefined;
-
-  /** In a tab: {@link unconfirmedFrom} of the leader tab, lowered by this tab's later writes. */
-  declare unconfirmedInTab: HybridTime | undefined;
-  /** On a client: the time of the latest state or recorded run. The clock also advances without an event. */
-  #latest: HybridTime = 0;
 
   /** While it is set, the type reports the keys that it touches to the result of this, in place of the watchers' set. */
   declare tap: ((watched: Set<string> | undefined) => Set<string>) | undefined;
@@ -152,7 +137,7 @@ export class GroupEngine extends GroupState {
       this.state = stored.decoded ?? (decoding === undefined ? this.type.decode(snapshot.body) : yield* decoding);
       this.bytes = this.appliedBytes = snapshot.body.length;
       this.past.load(snapshot.vector, snapshot.frontier);
-      this.clock.observe((this.#latest = snapshot.time));
+      this.observeState(snapshot.time);
       this.recent.reset(this.past.vector);
       if (this.hasUnknownType) this.unknownBase = snapshot;
     }
@@ -166,7 +151,7 @@ export class GroupEngine extends GroupState {
     const decoded = this.type.foresee && decodeAhead(stored.records);
     for (const [index, { bytes, position, count }] of stored.records.entries()) {
       this.#replay(bytes, decoded?.[index]);
-      if (position + count === end?.position) this.#passEnd(end.vector);
+      if (position + count === end?.position) this.passEnd(end.vector);
       if (this.bytes - stepStart <= this.#environment.limits.stepBytesMax) continue;
       stepStart = this.bytes;
       yield;
@@ -180,9 +165,7 @@ export class GroupEngine extends GroupState {
   }
 
   /** The journal is replayed up to a stored end: the own runs so far were acknowledged. */
-  #passEnd(vector: VersionVector): void {
-    // A client could otherwise send them again, after the note of which user wrote them is gone.
-    if (this.#environment.unacknowledgedMax() > 1) this.recent.reset(this.vector);
+  protected passEnd(vector: VersionVector): void {
     this.unacknowledged.acknowledge(vector);
   }
 
@@ -218,10 +201,8 @@ export class GroupEngine extends GroupState {
     if (this.type.settle === undefined || this.isMutating) return true;
     const own = this.#ownEvents();
     const before = own.count;
-    const wasHolding = this.#isHolding;
-    const fits = own.settle(this.type, this.state, this.#touchedIfWatched("local"), this.#deltaBytesMax());
+    const fits = own.settle(this.type, this.state, this.#touchedIfWatched("local"), this.deltaBytesMax());
     this.#wrote(own, before);
-    if (this.#held && wasHolding && !this.#isHolding) this.#environment.resent?.(this.key, this.#held);
     return fits;
   }
 
@@ -249,15 +230,12 @@ export class GroupEngine extends GroupState {
     if (touched !== undefined) this.#wake();
   }
 
-  /** Continues with the live document of another engine, so that editors stay bound. Without `keepsEdits`, it must have nothing more. */
+  /** Continues with the live document of another engine, so that editors stay bound. */
   keepDocument(former: GroupEngine): void {
     const [type, document] = [this.type, former.state];
     const rebaser = type.watch !== undefined && former.type === type ? rebaserOf(type) : undefined;
     if (rebaser?.difference === undefined) return;
-    if (rebaser.difference(this.state, document)) {
-      if (!(this.keepsEdits && rebaser.hold?.(document, this.state))) return;
-      (this.#held = former.#held ?? this.vector.clone()).merge(former.vector);
-    }
+    if (rebaser.difference(this.state, document) && this.holdEdits?.(former) !== true) return;
     this.settleType();
     this.#seal();
     const [state, touched] = [this.state, this.#touchedIfWatched("remote")];
@@ -269,22 +247,8 @@ export class GroupEngine extends GroupState {
     this.#settleRemote();
   }
 
-  /** Whether a live document shows edits which are in no event. */
-  get #isHolding(): boolean {
-    return rebaserOf(this.type)?.isHolding?.(this.state) === true;
-  }
-
-  /** Replaces a live document that is holding edits. */
-  dropHeldEdits(): void {
-    if (!this.#isHolding) return;
-    this.settleType();
-    const snapshot = this.snapshot() as GroupSnapshot;
-    this.state = this.type.decode(snapshot.body);
-    this.viewType = undefined;
-    this.#watchType();
-    this.#changed("remote");
-    this.succeed(snapshot);
-  }
+  /** Lets the live document of `former` go on showing the edits that this state lacks. Returns whether it does. */
+  protected holdEdits?(former: GroupEngine): boolean;
 
   /** Decrypts an encrypted group, and returns the type with which it continues; see `Encryption.unlock`. */
   unlock(encryption: Encryption<unknown>, isShared: boolean, allowsLocked: boolean): AnyCrdtType {
@@ -298,34 +262,6 @@ export class GroupEngine extends GroupState {
     if (isShared) this.#changed("remote");
     this.#settleRemote();
     return type;
-  }
-
-  /** Computes how own events would apply on another state. */
-  rebase(request: RebaseRequest): Rebase {
-    const source = {
-      type: this.type,
-      state: this.state,
-      vector: this.vector,
-      now: hybridTime(this.#environment.now()),
-      deltaBytesMax: this.#deltaBytesMax(request.base?.frontier.length),
-      newActor: () => this.#environment.actor(true),
-    };
-    return new Rebase(source, request);
-  }
-
-  /** The most bytes that a message has beside the run in it. */
-  get messageHeadBytes(): number {
-    return this.key.length + this.typeName.length + 16;
-  }
-
-  /** Whether a message with this event alone has at most `bytesMax`. */
-  fits({ delta, dependencies }: RunEvent, bytesMax: number): boolean {
-    return this.messageHeadBytes + bytesInRun(delta.length, dependencies.length) <= bytesMax;
-  }
-
-  #deltaBytesMax(furtherDependencies = 0): number {
-    const dependencies = this.past.frontier.length + furtherDependencies;
-    return this.#environment.sentBytesMax() - this.messageHeadBytes - bytesInRun(0, dependencies);
   }
 
   /** The own runs among the recent ones, acknowledged or not. */
@@ -361,10 +297,15 @@ export class GroupEngine extends GroupState {
     this.type = type;
     this.unknownBase = undefined;
     this.trimRecent();
-    this.#watchType();
-    this.viewType = undefined;
-    this.#changed("remote");
+    this.stateExchanged();
     if (this.#isSettlingReader()) this.#settleRemote();
+  }
+
+  /** `state` is another object now. */
+  protected stateExchanged(): void {
+    this.viewType = undefined;
+    this.#watchType();
+    this.#changed("remote");
   }
 
   /** Items of the state were freed without an event; see `collectGarbage`. */
@@ -397,45 +338,43 @@ export class GroupEngine extends GroupState {
     return this.#ownEvents().begin(type, this.state, this.#touchedIfWatched("local"), this.unconfirmedFrom);
   }
 
-  /** Whether a server can refuse this node's writes: on a client, and in its tabs. */
-  get isJudged(): boolean {
-    return Number.isFinite(this.#environment.sentBytesMax());
-  }
-
-  /** See `Transaction.unconfirmedFrom`. */
+  /** See `Transaction.unconfirmedFrom`. Nobody can refuse the writes of a member. */
   get unconfirmedFrom(): HybridTime | undefined {
-    if (!this.isJudged) return undefined;
-    const from = this.#environment.unacknowledgedMax() > 1 ? this.unacknowledged.from : this.unconfirmedInTab;
-    return from ?? ((this.#own?.count ?? 0) > 0 ? this.#latest + 1 : undefined);
+    return undefined;
   }
 
-  /** The bytes of the open event, and the most that it may have. */
-  get eventBytes(): readonly [number, number] {
-    return [this.type.encryption?.unsettledBytes(this.state) ?? this.#own?.openBytes ?? 0, this.#deltaBytesMax()];
+  /** The most bytes that the delta of an own event may have. */
+  deltaBytesMax(): number {
+    return Number.POSITIVE_INFINITY;
   }
 
-  /** Why the open event could never be sent; undefined if it can. */
-  oversize(): ReplicationError | undefined {
-    const [bytes, max] = this.eventBytes;
-    if (bytes <= max) return undefined;
-    const message = `a write of ${bytes} bytes to group ${formatGroupId(this.id)} is over the ${max} that the server accepts at once; divide it, or raise limits.clientMessageBytesMax on the server and the client`;
-    return new ReplicationError("LIMIT_EXCEEDED", message);
+  /** The bytes of the open event. */
+  get openBytes(): number {
+    return this.type.encryption?.unsettledBytes(this.state) ?? this.#own?.openBytes ?? 0;
   }
 
-  /** Keeps what was written since `begin`, or takes it back. Throws `LIMIT_EXCEEDED` instead of keeping an oversize event. */
+  /** How many own events of this tick are in no run yet. */
+  protected get unsealedEvents(): number {
+    return this.#own?.count ?? 0;
+  }
+
+  /** Keeps what was written since `begin`, or takes it back. */
   end(keep: boolean): void {
+    this.endEvent(keep);
+  }
+
+  /** Returns the result of {@link settleType}. */
+  protected endEvent(keep: boolean): boolean {
     const own = this.#ownEvents();
     const before = own.count;
-    const oversize = keep ? this.oversize() : undefined;
-    if (keep && oversize === undefined) own.commit();
+    if (keep) own.commit();
     else own.rollback();
     // Earlier events may wait for the end of this callback.
     if (before > 0) this.#wake();
     // An encrypted type makes its event only below. Ending an empty tick here would drop the event's note.
     if (!(this.type.encryption && this.type.settle)) this.#wrote(own, before);
     // Yjs cannot roll back. Its change returns as one that came without a mutator, and is divided.
-    const fits = this.settleType();
-    if (oversize !== undefined && !(fits && rebaserOf(this.type)?.divide !== undefined)) throw oversize;
+    return this.settleType();
   }
 
   /** Whether a `mutate` callback runs. */
@@ -446,11 +385,6 @@ export class GroupEngine extends GroupState {
   /** The own events of this tick. */
   #ownEvents(): OwnEvents {
     return (this.#own ??= new OwnEvents(this.#environment.builders, this.past, this.clock, this));
-  }
-
-  /** For `OwnEvents`. */
-  noted(event: Dot, note: WriteNote): void {
-    this.#environment.noted?.(this.key, event, note);
   }
 
   /** A callback is over that began with `before` events in this tick. */
@@ -473,6 +407,8 @@ export class GroupEngine extends GroupState {
     this.incarnation.replace(this.past.vector, seq);
   }
 
+  // Receiving
+
   /**
    * Takes a run from a peer. Returns whether anything was new, and whether something before it is missing.
    * Throws `CrdtError` `MALFORMED` when an event cannot be decoded; the events before it are kept.
@@ -493,7 +429,7 @@ export class GroupEngine extends GroupState {
   }
 
   /**
-   * Takes a run that a tab of this node or a rebase has made, as an own one. False when something that it follows is not
+   * Takes a run that another engine of this node has made, as an own one. False when something that it follows is not
    * here. `isNew`: it cannot have left this node before.
    */
   adopt(run: Run, isNew: boolean): boolean {
@@ -555,7 +491,7 @@ export class GroupEngine extends GroupState {
         this.#follow(run, first, bad, run.timeOf(bad - 1));
         const applied = run.isRecorded ? undefined : prefixOf(run, walk.seq - 1);
         if (applied === undefined) this.#joined();
-        else this.#record({ ...fresh, run: applied });
+        else this.record({ ...fresh, run: applied });
         this.#changed("remote");
       }
       throw error;
@@ -564,7 +500,7 @@ export class GroupEngine extends GroupState {
     // A run whose first part was applied earlier was recorded then, and its bytes hold the rest too.
     if (!run.isRecorded) {
       run.isRecorded = true;
-      this.#record(fresh);
+      this.record(fresh);
     }
     this.#changed("remote");
     return true;
@@ -611,8 +547,7 @@ export class GroupEngine extends GroupState {
     this.bytes += theirs.body.length;
     this.appliedBytes += theirs.body.length;
     this.past.join(theirs.vector, theirs.frontier);
-    this.clock.observe(theirs.time);
-    this.#latest = Math.max(this.#latest, theirs.time);
+    this.observeState(theirs.time);
     this.#joined();
     if (isAll) this.#received = { version: this.version, body: theirs.body };
     if (this.hasUnknownType)
@@ -635,6 +570,11 @@ export class GroupEngine extends GroupState {
       );
     if (this.#environment.recounts === true && !recount(this.state, theirs, events))
       this.#environment.altered(this.key);
+  }
+
+  /** A state was loaded or joined. Later own events must be stamped after it. */
+  protected observeState(stateTime: HybridTime): void {
+    this.clock.observe(stateTime);
   }
 
   /** The state now holds events that are neither in the journal nor among the recent runs. */
@@ -712,17 +652,12 @@ export class GroupEngine extends GroupState {
     this.#own = undefined;
     const run = own.take();
     if (run === undefined) return;
-    this.#record({ run: this.unacknowledged.add(run), source: undefined, repaired: false });
+    this.record({ run: this.unacknowledged.add(run), source: undefined, repaired: false });
     this.#environment.wrote(this.key, run, true);
   }
 
-  #record(fresh: FreshRun): void {
-    if (this.isJudged) {
-      const { run, source } = fresh;
-      run.follows = this.#latest;
-      this.#latest = Math.max(this.#latest, run.timeOf(run.count - 1));
-      if (source === undefined) this.unconfirmedInTab = earliest(run, this.unconfirmedInTab);
-    }
+  /** Keeps an applied run for the journal and for peers that lack it. */
+  protected record(fresh: FreshRun): void {
     if (this.#fresh === NO_FRESH) this.#fresh = [fresh];
     else this.#fresh.push(fresh);
     this.recent.add(fresh.run);

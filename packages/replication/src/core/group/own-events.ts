@@ -1,11 +1,9 @@
 import { type AnyCrdtType, type Dot, type HybridClock, type HybridTime, rebaserOf } from "@coppice/crdt";
 import type { CausalPast } from "./causal-past.ts";
-import { GroupTransaction } from "../events/group-transaction.ts";
+import { type EventNote, GroupTransaction } from "../events/group-transaction.ts";
 import type { IncarnationEnvironment, Incarnation } from "./incarnation.ts";
 import type { RunBuilder, RunBuilders } from "../events/run-builder.ts";
-import { writePart } from "../../client/rebase/rebase.ts";
 import type { Run } from "../events/run.ts";
-import type { WriteNote } from "../../client/rebase/write-notes.ts";
 
 /** What a group needs of its node to write. */
 export interface WriterEnvironment extends IncarnationEnvironment {
@@ -14,7 +12,7 @@ export interface WriterEnvironment extends IncarnationEnvironment {
 
 interface WritingGroup {
   readonly incarnation: Incarnation;
-  noted(event: Dot, note: WriteNote): void;
+  noted?(event: Dot, note: EventNote): void;
 }
 
 /**
@@ -141,7 +139,7 @@ export class OwnEvents {
     this.#incarnation.issue(seq);
     this.#builder.add(transaction, this.#past.extend(actor, seq));
     if (transaction.note === undefined) return;
-    this.#group.noted({ actor, seq }, transaction.note);
+    this.#group.noted?.({ actor, seq }, transaction.note);
     transaction.note = undefined;
   }
 
@@ -166,4 +164,11 @@ export function callSynchronous<Argument, Result>(fn: (argument: Argument) => Re
 
 function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof value === "object" && value !== null && typeof (value as { then?: unknown }).then === "function";
+}
+
+/** Writes a result of a rebaser's `difference` or `divide`. */
+export function writePart(type: AnyCrdtType, state: unknown, part: Uint8Array, transaction: GroupTransaction): void {
+  const rebaser = rebaserOf(type);
+  if (rebaser?.emit === undefined) transaction.delta.raw(part);
+  else rebaser.emit(state, part, transaction);
 }

@@ -1,19 +1,21 @@
 // The life of groups: opened, loaded, unloaded, deleted, recreated.
 import { type AnyCrdtType, SEQ_MAX, VersionVector, unixMs } from "@coppice/crdt";
-import { type GroupId, StorageError, type StoredGroup, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
-import { isRestoredEpoch, spansRestore } from "../group/restored-epoch.ts";
+import {
+  type GroupId,
+  type GroupSnapshot,
+  StorageError,
+  type StoredGroup,
+  domainOf,
+  encodeGroupId,
+  formatGroupId,
+} from "@coppice/storage";
+import { isRestoredEpoch } from "../group/restored-epoch.ts";
 import { subdocumentPrefix } from "../group/subdocument-ids.ts";
 import { ReplicationError, groupDeleted } from "../../error.ts";
 import type { CommitPipeline } from "./commit-pipeline.ts";
-import { eventsOfAll } from "../events/run-parts.ts";
 import { Run } from "../events/run.ts";
-import type { StateTransfer } from "../group/changes.ts";
 import { equalDigest } from "../group/digest.ts";
 import { stateToKeep } from "../group/kept-state.ts";
-import type { Rebase } from "../../client/rebase/rebase.ts";
-import { SetAsideStates } from "./set-aside-states.ts";
-import { type SetAsideWrite, setAsideWrite } from "../../client/rebase/set-aside-writes.ts";
-import { HeldWrites } from "../group/write-ids.ts";
 import { unknownType } from "../group/unknown-type.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
 import type { Group } from "../directory/group.ts";
@@ -22,15 +24,38 @@ import type { RowNumber } from "../directory/group-rows.ts";
 import type { StepQueue, Steps } from "../steps.ts";
 import { LoadQueue } from "./load-queue.ts";
 import type { GroupRef } from "../wire/messages.ts";
-import { GroupEngine, type EngineEnvironment } from "../group/engine.ts";
+import { type EngineArguments, type EngineEnvironment, GroupEngine } from "../group/engine.ts";
 import type { UnseenWrites } from "../directory/unseen-writes.ts";
 import type { Section } from "../directory/section.ts";
 
+/** The part of a role whose own writes another node may still refuse. A member has none. */
+export interface Provisional {
+  /** Whether that other node is a server, whose refusal is final. */
+  readonly isJudged: boolean;
+  createEngine(...engine: EngineArguments): GroupEngine;
+  /** Sets the state of an ending epoch aside. The next epoch has the events of `kept`. */
+  setAsideEpoch(engine: GroupEngine, kept: VersionVector | undefined): void;
+  /** This node is about to delete a group. */
+  deleting(group: Group): void;
+  /** Nobody has the group open any more. */
+  released(group: Group): void;
+}
+
 export interface TableRole {
-  /** Whether a client's group has writes of a former user. Their labels do not pass into another epoch. */
+  provisional?: Provisional;
+  /** Whether a group has own writes of a former user. Their labels do not pass into another epoch. */
   hasOtherAuthors?(group: Group): boolean;
-  /** Whether a client has nothing left to do with a group: its server has confirmed all writes. */
-  isSettled?(group: Group): boolean;
+  /**
+   * The own events that need not be set aside when the group enters that epoch.
+   *
+   * @param deleted the events that a deletion of the present epoch has ended on purpose
+   */
+  safeEvents?(
+    group: Group,
+    ref: GroupRef,
+    theirs?: VersionVector,
+    deleted?: VersionVector,
+  ): VersionVector | "all" | undefined;
   /** Whether the whole state is set aside when the group enters that epoch. */
   isCutByRestore?(group: Group, ref: GroupRef, theirs?: VersionVector): boolean;
 }
@@ -46,7 +71,7 @@ export interface GroupTableEnvironment {
   readonly steps: StepQueue;
   readonly unseen: UnseenWrites;
   readonly engine: EngineEnvironment;
-  readonly Engine: typeof GroupEngine | undefined;
+  readonly engineCreated: ((engine: GroupEngine) => void) | undefined;
   /** Read what is stored of a group, then call `loaded` or `loadFailed`. */
   read(group: Group): void;
   /** An engine holds what is stored of its group, and is not in use yet. */
@@ -63,20 +88,12 @@ export interface GroupTableEnvironment {
   wake(): void;
 }
 
-/** What takes the place of a group's state. */
-export interface Replacement {
-  /** A whole state; undefined for an empty one. */
-  readonly state: StateTransfer | undefined;
-  /** Own events to apply on it. */
-  readonly rebase?: Rebase | undefined;
-  /** Of the former state, if it is kept. Default: the next one. */
-  readonly serial?: number | undefined;
-  /** Whether the former state is kept, as that of a superseded epoch is. */
-  readonly movesAside: boolean;
-  /** The writes for which it is kept. */
-  readonly writes?: readonly SetAsideWrite[] | undefined;
-  /** Whether an open document stays the same object, and holds what it has beyond the new state. Undefined: only a reader's tab does. */
-  readonly keepsEdits?: boolean | undefined;
+/** How a group starts again; see `GroupTable.replace`. */
+export interface Succession {
+  /** Gets the former state before it is removed. */
+  keep?(former: GroupSnapshot): void;
+  /** Fills the new engine. Without this, the group is empty. */
+  fill?(next: GroupEngine, former: GroupSnapshot | undefined): void;
   readonly tellsWatchers: boolean;
 }
 
@@ -100,14 +117,13 @@ export class GroupTable {
   readonly #active = new Set<Group>();
   readonly #queue: LoadQueue;
   #hasToldFull = false;
-  declare readonly setAside: SetAsideStates;
+  #lastSerial = 0;
   readonly #loading = new Map<Group, ((group: Group) => void)[]>();
   /** Large groups that were read and are being decoded, each with its engine to be. */
   readonly #restoring = new Map<Group, GroupEngine>();
 
   constructor(environment: GroupTableEnvironment) {
     this.#environment = environment;
-    this.setAside = new SetAsideStates(environment.pipeline, environment.engine.now);
     this.#queue = new LoadQueue((group) => environment.read(group), environment.engine.limits.loadsMax);
     this.groups = new GroupDirectory((domain) => this.isInterestedIn(domain));
     for (const type of environment.types) this.#types.set(type.name, type.encryption?.keyless ?? type);
@@ -261,12 +277,7 @@ export class GroupTable {
   loaded(group: Group, stored: StoredGroup | undefined): void {
     this.#queue.done(group);
     if (group.phase !== "loading") return;
-    const engine = new (this.#environment.Engine ?? GroupEngine)(
-      this.#environment.engine,
-      group.key,
-      group.meta(),
-      this.typeOf(group, group.typeName),
-    );
+    const engine = this.#newEngine(group);
     if (stored !== undefined) {
       const restoring = engine.restore(stored);
       try {
@@ -283,6 +294,13 @@ export class GroupTable {
       engine.degraded = true;
     }
     this.#activate(group, engine, stored);
+  }
+
+  #newEngine(group: Group): GroupEngine {
+    const args = [this.#environment.engine, group.key, group.meta(), this.typeOf(group, group.typeName)] as const;
+    const engine = this.#environment.role().provisional?.createEngine(...args) ?? new GroupEngine(...args);
+    this.#environment.engineCreated?.(engine);
+    return engine;
   }
 
   *#restore(group: Group, engine: GroupEngine, stored: StoredGroup, restoring: Steps): Steps {
@@ -387,15 +405,9 @@ export class GroupTable {
     group.engine?.settleType();
     // A tombstone tells of the epoch right before it.
     const known = ref.epoch % 2 === 0 && ref.epoch === group.epoch + 1 ? theirs : undefined;
-    const isSettled = this.#environment.role().isSettled?.(group);
-    const isRestore = spansRestore(group.epoch, ref.epoch);
-    // A restored state may have a client's write whose confirmation was lost.
-    const kept = isSettled !== undefined && isRestoredEpoch(ref.epoch) ? theirs : undefined;
-    // A deletion takes confirmed writes with it, also if the server no longer knows what it has deleted.
-    const isGone = isSettled && !isRestore && !known?.size;
-    const unseen = isGone
-      ? 0
-      : this.#environment.unseen.count(group, known ?? kept) || (keepsAll ? group.vector.total() : 0);
+    const safe = this.#environment.role().safeEvents?.(group, ref, theirs, known);
+    const kept = safe === "all" ? undefined : safe;
+    const unseen = safe === "all" ? 0 : this.#eventsAtRisk(group, known ?? kept, keepsAll);
     const isUnread = (group.phase === "stored" || group.phase === "loading") && group.isStored;
     if (isUnread && (unseen > 0 || group.hasJournalTail)) return false;
     this.#notice("EPOCH_SUPERSEDED", group, `moves from epoch ${group.epoch} to ${ref.epoch}, following a peer`);
@@ -405,12 +417,22 @@ export class GroupTable {
     if (known !== undefined) former.merge(known);
     // A tombstone lists what was deleted on purpose. With the events that a restore has cut, other members would keep none of them.
     this.#restart(group, ref.epoch, ref.type, keepsAll ? theirs : former);
+    this.#storeEpoch(group, theirs?.size === 0 && former.size > 0);
+    return true;
+  }
+
+  /** How many events of an ending epoch may be nowhere else. */
+  #eventsAtRisk(group: Group, safe: VersionVector | undefined, keepsAll: boolean): number {
+    return this.#environment.unseen.count(group, safe) || (keepsAll ? group.vector.total() : 0);
+  }
+
+  /** Stores an epoch that was just entered, unless its first events will. */
+  #storeEpoch(group: Group, isEmptied: boolean): void {
     // So a deletion does not take one comparison interval for each hop.
     if (group.phase === "deleted") this.#storeDeletion(group, () => this.#environment.spread(group));
-    else if (theirs?.size === 0 && former.size > 0) this.#storeEmpty(group);
+    else if (isEmptied) this.#storeEmpty(group);
     // A client may end or lose access before the new content arrives. Its next start would set the same writes aside again.
     else if (this.#environment.engine.unacknowledgedMax() > 1) this.#environment.pipeline.remove(group, () => {});
-    return true;
   }
 
   /** No event will store the new epoch, and the former content would return with the next start. */
@@ -448,20 +470,17 @@ export class GroupTable {
     const { engine } = group;
     const about = `epoch ${group.epoch} of group ${formatGroupId(group.id)} had ${events} events that may be nowhere else`;
     if (engine !== undefined) {
-      // Only a client keeps all of its unconfirmed runs.
-      const runs = this.#environment.engine.unacknowledgedMax() > 1 ? engine.ownRuns() : [];
-      // A device that was restored has the originals of writes that it has rebased since.
-      const held = kept && new HeldWrites(kept);
-      const writes = eventsOfAll(runs)
-        .filter((event) => !held?.find(event))
-        .map((event) => setAsideWrite(engine.type, event, "the group was deleted or restored"));
-      this.setAside.keep(stateToKeep(engine), writes);
-      // A tab may pass these writes to a later leader, and must not list them again.
-      const listed = [...new Map(runs.map(({ actor, lastSeq }) => [actor, lastSeq]))];
-      for (const [actor, seq] of listed.slice(-1)) engine.noted({ actor, seq }, { listed });
+      const { provisional } = this.#environment.role();
+      if (provisional === undefined) this.#environment.pipeline.supersede(stateToKeep(engine));
+      else provisional.setAsideEpoch(engine, kept);
     }
     const what = engine === undefined ? "they cannot be read" : "its state is set aside";
     this.#environment.engine.notice("MOVED_ASIDE", `${about}; ${what}`, { group: group.id });
+  }
+
+  /** Tells apart the states that are set aside in one epoch, also across restarts. */
+  nextSerial(): number {
+    return (this.#lastSerial = Math.max(this.#lastSerial + 1, Math.floor(this.#environment.engine.now())));
   }
 
   #restart(group: Group, epoch: number, typeName: string, former?: VersionVector): void {
@@ -513,7 +532,7 @@ export class GroupTable {
   released(group: Group): void {
     // A document may have been written to behind our back just now.
     group.engine?.settleType();
-    group.engine?.dropHeldEdits();
+    this.#environment.role().provisional?.released(group);
     this.#unlocked.delete(group);
     if (!group.isBlank) return;
     this.#environment.pipeline.forget(group);
@@ -536,25 +555,18 @@ export class GroupTable {
    * Gives a loaded or deleted group another state, type or epoch, in one commit; calls back once that is on stable storage.
    * Open handles go on with the new one.
    */
-  replace(group: Group, { key, type, epoch }: GroupRef, replacement: Replacement, then: () => void = () => {}): void {
-    const { state, rebase, movesAside, writes = [], tellsWatchers } = replacement;
+  replace(group: Group, { key, type, epoch }: GroupRef, succession: Succession, then: () => void = () => {}): void {
     const engine = group.engine;
     const former = engine?.snapshot();
-    if (movesAside && former !== undefined)
-      this.setAside.keepRound(group.key, former, writes, rebase, replacement.serial);
+    if (former !== undefined) succession.keep?.(former);
     this.forget(group, then);
     this.groups.add(group.id, key, type, epoch);
     this.tellChanged(key);
     this.load(group);
     const next = group.engine;
-    if (state !== undefined) next?.joinState(state);
-    for (const run of rebase?.runs ?? []) next?.adopt(run, former?.vector.get(run.actor) === 0);
-    if (next !== undefined) {
-      next.shift = rebase?.shift;
-      next.keepsEdits = replacement.keepsEdits && tellsWatchers && engine?.epoch === epoch && group.handles > 0;
-    }
+    if (next !== undefined) succession.fill?.(next, former);
     if (engine?.epoch === epoch || engine?.epoch === 1) next?.keepDocument(engine);
-    if (tellsWatchers) next?.succeed(former, engine?.takeChanges(false));
+    if (succession.tellsWatchers) next?.succeed(former, engine?.takeChanges(false));
     this.#environment.moved(group);
   }
 

@@ -6,7 +6,6 @@ import type { StepQueue } from "../steps.ts";
 import type { Counts } from "../counts.ts";
 import type { Group } from "../directory/group.ts";
 import type { GroupDirectory } from "../directory/group-directory.ts";
-import type { WriteNotes } from "../../client/rebase/write-notes.ts";
 import type { Limits } from "../limits.ts";
 import type { Feature } from "../wire/features.ts";
 import type { GroupRef, Relayed } from "../wire/messages.ts";
@@ -67,7 +66,6 @@ export interface CoreEnvironment {
   enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector): boolean;
   /** Which own writes no peer is known to have. */
   readonly unseen: UnseenWrites;
-  readonly notes: WriteNotes;
   /** Monitors convergence with the peers. */
   readonly watch: SyncWatch;
   readonly counts: Counts;

@@ -3,12 +3,12 @@ import type { Dot, VersionVector } from "@coppice/crdt";
 import type { Group } from "../../../core/directory/group.ts";
 import type { Run } from "../../../core/events/run.ts";
 import { spansRestore } from "../../../core/group/restored-epoch.ts";
-import { HeldWrites, holdsWrite, seqUnder } from "../../../core/group/write-ids.ts";
-import type { CoreEnvironment } from "../../../core/peers/core-environment.ts";
+import { HeldWrites, holdsWrite, seqUnder } from "../../write-ids.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { Acknowledgements, WaitRules, Waiting } from "../../../core/sync/acknowledgements.ts";
 import { writeRefused } from "../../../error.ts";
 import { deletedIn } from "../../rebase/write-notes.ts";
+import type { ClientCore } from "../client-core.ts";
 
 /** A group before it was replaced, and the vector of the server's state that has replaced it. */
 interface Former extends Pick<Group, "epoch" | "vector"> {
@@ -16,14 +16,14 @@ interface Former extends Pick<Group, "epoch" | "vector"> {
 }
 
 export class AwaitedWrites implements WaitRules {
-  readonly #core: CoreEnvironment;
+  readonly #core: ClientCore;
   readonly #acknowledgements: Acknowledgements;
   /** The write itself, once it waits for an event that stands for it. */
   readonly #origins = new WeakMap<Waiting, Dot>();
   /** The writes whose own user has deleted their group. */
   readonly #deleted = new WeakSet<Waiting>();
 
-  constructor(core: CoreEnvironment, acknowledgements: Acknowledgements) {
+  constructor(core: ClientCore, acknowledgements: Acknowledgements) {
     this.#core = core;
     this.#acknowledgements = acknowledgements;
   }

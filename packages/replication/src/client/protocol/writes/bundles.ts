@@ -4,12 +4,13 @@ import type { Group } from "../../../core/directory/group.ts";
 import { RunCollector, eventsOf } from "../../../core/events/run-parts.ts";
 import type { Run } from "../../../core/events/run.ts";
 import { spansRestore } from "../../../core/group/restored-epoch.ts";
-import { hasNumber, holdsNumber } from "../../../core/group/write-ids.ts";
+import { hasNumber, holdsNumber } from "../../write-ids.ts";
 import { NO_EVENT, type WriteNote } from "../../rebase/write-notes.ts";
-import type { CoreEnvironment } from "../../../core/peers/core-environment.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { AccessAnswer } from "../../../core/wire/messages.ts";
-import { isOwed } from "./deleted-writes.ts";
+import { isOwed } from "../../rebase/deleted-writes.ts";
+import { messageHeadBytes } from "../../rebase/message-sizes.ts";
+import type { ClientCore } from "../client-core.ts";
 
 /** For so many comparison intervals, five minutes by default, a transaction waits for a group that the server does not take. */
 const OBSTACLE_INTERVALS = 60;
@@ -42,7 +43,7 @@ export interface BundlesEnvironment {
 export class Bundles {
   /** Groups whose next run waits for a confirmation in another group. */
   readonly held: Set<Group> = new Set();
-  readonly #core: CoreEnvironment;
+  readonly #core: ClientCore;
   readonly #environment: BundlesEnvironment;
   /** Why the server has not taken the writes to a group on this link, by key. */
   readonly #obstacles = new Map<string, string>();
@@ -54,7 +55,7 @@ export class Bundles {
   /** The same for the waits of and for a deletion, which start again with each link. */
   #deletingSince = new WeakMap<object, number>();
 
-  constructor(core: CoreEnvironment, environment: BundlesEnvironment) {
+  constructor(core: ClientCore, environment: BundlesEnvironment) {
     this.#core = core;
     this.#environment = environment;
   }
@@ -168,7 +169,7 @@ export class Bundles {
     const seen = new Set<unknown>();
     let bytes = 0;
     for (const [each, owner] of bundle) {
-      bytes += each.bytes.length + (owner.engine?.messageHeadBytes ?? 0);
+      bytes += each.bytes.length + (owner.engine ? messageHeadBytes(owner.engine) : 0);
       const parts = this.#partsOf(owner, each);
       if (seen.has(parts)) continue;
       seen.add(parts);

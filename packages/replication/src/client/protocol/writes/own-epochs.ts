@@ -1,19 +1,19 @@
 // Tracks which of a client's deletions its server has.
 import type { GroupTable } from "../../../core/lifecycle/group-table.ts";
-import type { CoreEnvironment } from "../../../core/peers/core-environment.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { GroupRef } from "../../../core/wire/messages.ts";
 import type { OwnLevels } from "../../../core/own-levels.ts";
+import type { ClientCore } from "../client-core.ts";
 
 export class OwnEpochs {
-  readonly #core: CoreEnvironment;
+  readonly #core: ClientCore;
   readonly #table: GroupTable;
   /** The server's epoch of groups that are or were tombstones here; 0 while it is not known. */
   readonly #epochs = new Map<string, number>();
   /** The server process of the last link. */
   #server: string | undefined;
 
-  constructor(core: CoreEnvironment, table: GroupTable) {
+  constructor(core: ClientCore, table: GroupTable) {
     this.#core = core;
     this.#table = table;
   }

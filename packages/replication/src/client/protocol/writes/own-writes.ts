@@ -8,11 +8,10 @@ import { successorPrefix } from "../../../core/group/actor-layout.ts";
 import type { Rebase, RebaseRequest } from "../../rebase/rebase.ts";
 import { spansRestore } from "../../../core/group/restored-epoch.ts";
 import { compareLife, rootOf } from "../../../core/group/subdocument-ids.ts";
-import { HeldWrites, actorsWith, hasCopies } from "../../../core/group/write-ids.ts";
+import { HeldWrites, actorsWith, hasCopies } from "../../write-ids.ts";
 import { allows } from "../../../core/levels.ts";
 import { deletedIn } from "../../rebase/write-notes.ts";
 import type { GroupTable } from "../../../core/lifecycle/group-table.ts";
-import type { CoreEnvironment } from "../../../core/peers/core-environment.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { SyncParts } from "../../../core/sync/sync-parts.ts";
 import { encodeMessage } from "../../../core/wire/message-codec.ts";
@@ -29,7 +28,7 @@ import { Backoff } from "../backoff.ts";
 import { Authors } from "./authors.ts";
 import { confirmedVector, followsMissing } from "./confirmed-runs.ts";
 import { fitsNow, isWorthMerging } from "./condensed-documents.ts";
-import { keepDeleted } from "./deleted-writes.ts";
+import { keepDeleted } from "../../rebase/deleted-writes.ts";
 import { type Plan, WriteRecords } from "./group-writes.ts";
 import { stateAt } from "./known-base.ts";
 import { LostEvents } from "./lost-events.ts";
@@ -37,6 +36,10 @@ import { type Facts, type Step, keepsState, nextStep } from "./next-step.ts";
 import type { Outbox } from "./outbox.ts";
 import { OwnEpochs } from "./own-epochs.ts";
 import type { OwnLevels } from "../../../core/own-levels.ts";
+import { fitsMessage } from "../../rebase/message-sizes.ts";
+import { asProvisional } from "../../rebase/provisional-engine.ts";
+import type { ProvisionalWrites } from "../../rebase/provisional-writes.ts";
+import type { ClientCore } from "../client-core.ts";
 import { Replacements } from "./replacements.ts";
 import type { Retention } from "./retention.ts";
 import { SentEvents } from "./sent-events.ts";
@@ -56,6 +59,7 @@ export interface OwnWritesEnvironment extends SyncParts {
 /** What the link to the server provides. */
 export interface OwnWritesLink {
   readonly client: { unserved?(domain: string): void; findKeys?(group: Group): void };
+  readonly provisional: ProvisionalWrites;
   readonly outbox: Outbox;
   readonly clock: ServerClock;
   readonly retention: Retention;
@@ -83,7 +87,7 @@ export class OwnWrites {
   declare readonly authors: Authors;
   declare readonly uploads: Uploads;
   readonly records: WriteRecords = new WriteRecords();
-  readonly #core: CoreEnvironment;
+  readonly #core: ClientCore;
   readonly #environment: OwnWritesEnvironment;
   readonly #link: OwnWritesLink;
   readonly #awaited: AwaitedWrites;
@@ -95,7 +99,7 @@ export class OwnWrites {
   /** The server follows each refusal with the message `refused`, which has no epoch. */
   #lastRefusal: Refusal | undefined;
 
-  constructor(core: CoreEnvironment, environment: OwnWritesEnvironment, link: OwnWritesLink) {
+  constructor(core: ClientCore, environment: OwnWritesEnvironment, link: OwnWritesLink) {
     this.#core = core;
     this.#environment = environment;
     this.#link = link;
@@ -115,6 +119,7 @@ export class OwnWrites {
       isForeign: (group, event) => this.authors.isForeign(group, event),
       isGuest: (group) => this.authors.isGuest(group),
       epochs: this.epochs,
+      provisional: link.provisional,
       omits: (group) => {
         const server = link.answering(group.key);
         if (server !== undefined && this.owes(group)) this.plan(server, group);
@@ -156,7 +161,7 @@ export class OwnWrites {
   loggedIn(users: readonly string[] | undefined, expires: boolean): boolean {
     const hasChanged = this.authors.loggedIn(users, expires);
     for (const group of this.#environment.table.active) {
-      if (hasChanged) group.engine?.dropHeldEdits();
+      if (hasChanged) asProvisional(group.engine)?.dropHeldEdits();
       this.uploads.resume(group);
     }
     return hasChanged;
@@ -601,7 +606,7 @@ export class OwnWrites {
     base: State | undefined,
     { refusal, invalid, condenseTo }: Partial<Plan> = {},
   ): Rebase | undefined {
-    const engine = group.engine;
+    const engine = asProvisional(group.engine);
     if (engine === undefined) return undefined;
     const runs = engine.ownRuns();
     const toleranceMs = refusal?.cause === "clock" ? 0 : this.#core.limits.clockSkewMaxMs;
@@ -624,11 +629,11 @@ export class OwnWrites {
       notes: this.#core.notes.in(group),
       mirrors: (undo, step) => this.#core.notes.mirrors(undo, step),
       isForeign: (event) => this.authors.isForeign(group, event),
-      isTooLarge: (event) => !this.authors.isForeign(group, event) && !engine.fits(event, server.sentBytesMax),
+      isTooLarge: (event) => !this.authors.isForeign(group, event) && !fitsMessage(engine, event, server.sentBytesMax),
       isExcluded: (event) =>
         rebasedBefore.has(event.actor) ||
         this.authors.isForeign(group, event) ||
-        !engine.fits(event, server.sentBytesMax),
+        !fitsMessage(engine, event, server.sentBytesMax),
     };
     const condensed = condenseTo === undefined ? undefined : engine.rebase({ ...request, condenseTo });
     return condensed?.isComplete === true || condensed?.difference.length ? condensed : engine.rebase(request);
@@ -695,7 +700,7 @@ export class OwnWrites {
     });
     this.#link.retention.runs.sweep((group) => this.isLacking(group), forgottenAt, now);
     for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = undefined;
-    const { shared } = this.#environment.table.setAside;
+    const { shared } = this.#link.provisional.setAside;
     for (const key of shared.keys()) if (isSettled(key)) shared.delete(key);
     this.records.sweep((key) => groupOf(key)?.phase === "active");
     this.#link.outbox.sweep(groupOf);

@@ -5,21 +5,23 @@ import type { Group } from "../../../core/directory/group.ts";
 import { eventsOfAll } from "../../../core/events/run-parts.ts";
 import type { Omitted, Rebase } from "../../rebase/rebase.ts";
 import { DEPENDS, type StoredWrite, setAsideWrite } from "../../rebase/set-aside-writes.ts";
-import { HeldWrites, holdsNumber, writeNumber } from "../../../core/group/write-ids.ts";
+import { HeldWrites, holdsNumber, writeNumber } from "../../write-ids.ts";
 import { type DeletedState, NO_EVENT, type WriteNote } from "../../rebase/write-notes.ts";
-import type { GroupTable } from "../../../core/lifecycle/group-table.ts";
-import type { CoreEnvironment } from "../../../core/peers/core-environment.ts";
 import type { GroupRef, State } from "../../../core/wire/messages.ts";
 import type { OwnLevels } from "../../../core/own-levels.ts";
 import type { AwaitedWrites } from "./awaited-writes.ts";
-import { setAsideDeleted } from "./deleted-writes.ts";
+import { setAsideDeleted } from "../../rebase/deleted-writes.ts";
+import { fitsMessage } from "../../rebase/message-sizes.ts";
+import { asProvisional } from "../../rebase/provisional-engine.ts";
+import type { ProvisionalWrites } from "../../rebase/provisional-writes.ts";
+import type { ClientCore } from "../client-core.ts";
 import type { Plan } from "./group-writes.ts";
 import type { OwnEpochs } from "./own-epochs.ts";
 
 const REASONS_MAX = 20;
 
 export interface ReplacementsEnvironment {
-  readonly table: GroupTable;
+  readonly provisional: ProvisionalWrites;
   readonly levels: OwnLevels;
   readonly awaited: AwaitedWrites;
   isForeign(group: Group, event: Dot): boolean;
@@ -42,17 +44,17 @@ export interface Replacing {
 }
 
 export class Replacements {
-  readonly #core: CoreEnvironment;
+  readonly #core: ClientCore;
   readonly #environment: ReplacementsEnvironment;
 
-  constructor(core: CoreEnvironment, environment: ReplacementsEnvironment) {
+  constructor(core: ClientCore, environment: ReplacementsEnvironment) {
     this.#core = core;
     this.#environment = environment;
   }
 
   /** Calls back once the new state is on stable storage. */
   replace(group: Group, { ref, state, rebase, plan, owes, isLacking, cause }: Replacing, then: () => void): void {
-    const { table, levels, awaited } = this.#environment;
+    const { provisional, levels, awaited } = this.#environment;
     const { key, id, engine } = group;
     // A restored state of a later epoch may have unconfirmed writes, too.
     const theirs = state && state.group.epoch >= group.epoch ? state.vector : new VersionVector();
@@ -91,10 +93,10 @@ export class Replacements {
       this.#core.notes.add(group, part, { needs: [parts[index] as Dot] });
     const former = { epoch: group.epoch, vector: group.vector, kept: theirs };
     // A tab may hear of a rebase only after the user has lost write access, so it decides by its level then.
-    const keepsEdits = holds || (rebase && isOwn && engine?.keepsEdits !== false ? undefined : false);
+    const keepsEdits = holds || (rebase && isOwn && asProvisional(engine)?.keepsEdits !== false ? undefined : false);
     levels.setAltered(key, false);
     const replacement = { state, rebase, movesAside, writes, keepsEdits, tellsWatchers: level !== "none" };
-    table.replace(group, { ...ref, epoch: Math.max(1, ref.epoch) }, replacement, then);
+    provisional.replace(group, { ...ref, epoch: Math.max(1, ref.epoch) }, replacement, then);
     awaited.replaced(group, former, movesAside, dropped.find(({ note }) => note.reason)?.note.reason);
     if (movesAside && !isRefused) this.#reportKept(id);
     if (!isRefused) return;
@@ -163,7 +165,7 @@ export class Replacements {
   }
 
   setAside(deleted: DeletedState, theirs?: VersionVector): void {
-    if (setAsideDeleted(this.#environment.table.setAside, deleted, theirs)) this.#reportKept(deleted.id);
+    if (setAsideDeleted(this.#environment.provisional.setAside, deleted, theirs)) this.#reportKept(deleted.id);
   }
 
   #reportKept(id: GroupId): void {
@@ -178,7 +180,8 @@ export class Replacements {
 
   #causeOf(group: Group, event: Omitted["event"]): string {
     if (this.#environment.isForeign(group, event)) return "another user has written it";
-    const isTooLarge = group.engine?.fits(event, this.#core.peers.of(group)[0]?.sentBytesMax ?? Infinity) === false;
+    const isTooLarge =
+      group.engine && !fitsMessage(group.engine, event, this.#core.peers.of(group)[0]?.sentBytesMax ?? Infinity);
     return isTooLarge ? "it is larger than the server accepts" : `${DEPENDS}, or cannot be rebased safely`;
   }
 

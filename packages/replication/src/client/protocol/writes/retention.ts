@@ -2,13 +2,13 @@
 import { VersionVector } from "@coppice/crdt";
 import type { Group } from "../../../core/directory/group.ts";
 import type { Run } from "../../../core/events/run.ts";
-import type { CoreEnvironment } from "../../../core/peers/core-environment.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { SyncParts } from "../../../core/sync/sync-parts.ts";
 import { NO_POINT } from "../../../core/sync/member-reads.ts";
 import { encodeMessage } from "../../../core/wire/message-codec.ts";
 import type { PointMessage } from "../../../core/wire/messages.ts";
 import type { OwnLevels } from "../../../core/own-levels.ts";
+import type { ClientCore } from "../client-core.ts";
 import type { ServerClock } from "../server-clock.ts";
 import { confirmedVector, lostRuns } from "./confirmed-runs.ts";
 import type { Outbox } from "./outbox.ts";
@@ -32,7 +32,7 @@ export interface RetentionLink {
 
 export class Retention {
   declare readonly runs: RetainedRuns;
-  readonly #core: CoreEnvironment;
+  readonly #core: ClientCore;
   readonly #environment: RetentionEnvironment;
   readonly #link: RetentionLink;
   /** The groups of which an answer lacks own events, until a later answer finds the group and its runs in memory. */
@@ -47,7 +47,7 @@ export class Retention {
   readonly #served = new Map<string, VersionVector>();
 
   constructor(
-    core: CoreEnvironment,
+    core: ClientCore,
     environment: RetentionEnvironment,
     client: RetainedRunsEnvironment,
     link: RetentionLink,

@@ -4,11 +4,12 @@ import { type Group, refOf } from "../../../core/directory/group.ts";
 import { Run } from "../../../core/events/run.ts";
 import type { FreshRun } from "../../../core/group/changes.ts";
 import type { GroupEngine } from "../../../core/group/engine.ts";
-import type { CoreEnvironment } from "../../../core/peers/core-environment.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { SyncParts } from "../../../core/sync/sync-parts.ts";
 import { encodeMessage } from "../../../core/wire/message-codec.ts";
 import type { Events, Vector } from "../../../core/wire/messages.ts";
+import { messageHeadBytes } from "../../rebase/message-sizes.ts";
+import type { ClientCore } from "../client-core.ts";
 import type { Authors } from "./authors.ts";
 import { type Bundle, Bundles, type BundlesEnvironment } from "./bundles.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
@@ -55,13 +56,13 @@ interface Upload {
 export class Uploads {
   declare readonly resumable: ResumableRuns;
   declare readonly bundles: Bundles;
-  readonly #core: CoreEnvironment;
+  readonly #core: ClientCore;
   readonly #environment: UploadsEnvironment;
   #uploads = new WeakMap<GroupEngine, Upload>();
   readonly #uncommitted = new WeakSet<Run>();
   readonly #due = new Set<Group>();
 
-  constructor(core: CoreEnvironment, environment: UploadsEnvironment) {
+  constructor(core: ClientCore, environment: UploadsEnvironment) {
     this.#core = core;
     this.#environment = environment;
     this.resumable = new ResumableRuns(() => environment.random());
@@ -198,7 +199,7 @@ export class Uploads {
     const isPart = (run: Run): boolean => this.bundles.noteOf(group, run)?.parts !== undefined;
     // A released run counts as sent, so it must not wait in the queue. A bundle may need any run of the window.
     let room = next.some(isPart) ? Infinity : server.fragmentBytes - server.queueBytes;
-    const runs = next.filter((run, index) => (room -= run.bytes.length + engine.messageHeadBytes) >= 0 || index === 0);
+    const runs = next.filter((run, index) => (room -= run.bytes.length + messageHeadBytes(engine)) >= 0 || index === 0);
     const released = this.#environment.sent.release(
       group,
       runs,
@@ -267,7 +268,7 @@ export class Uploads {
       return this.#block(server, group);
     upload.checksClock &&= !upload.isComplete;
     const known = upload.isComplete ? upload.known : upload.known.clone();
-    const bytesMax = server.sentBytesMax - engine.messageHeadBytes;
+    const bytesMax = server.sentBytesMax - messageHeadBytes(engine);
     const next: Run[] = [];
     let isWide = false;
     for (

@@ -1,9 +1,9 @@
 // Stores the states that are set aside, each with the list of its writes.
 import type { GroupSnapshot } from "@coppice/storage";
-import type { Rebase } from "../../client/rebase/rebase.ts";
-import { type SetAsideWrite, roundNote } from "../../client/rebase/set-aside-writes.ts";
-import { HeldWrites } from "../group/write-ids.ts";
-import type { CommitPipeline } from "./commit-pipeline.ts";
+import type { Rebase } from "./rebase.ts";
+import { type SetAsideWrite, roundNote } from "./set-aside-writes.ts";
+import { HeldWrites } from "../write-ids.ts";
+import type { CommitPipeline } from "../../core/lifecycle/commit-pipeline.ts";
 
 type State = GroupSnapshot & { readonly serial?: number };
 
@@ -11,12 +11,9 @@ export class SetAsideStates {
   /** By group key: the last state that a rebase has set aside, while later rounds of its backlog may add writes to it. */
   readonly shared: Map<string, Omit<State, "body">> = new Map();
   readonly #pipeline: CommitPipeline;
-  readonly #now: () => number;
-  #lastSerial = 0;
 
-  constructor(pipeline: CommitPipeline, now: () => number) {
+  constructor(pipeline: CommitPipeline) {
     this.#pipeline = pipeline;
-    this.#now = now;
   }
 
   keep(state: State, writes: readonly SetAsideWrite[]): void {
@@ -25,17 +22,13 @@ export class SetAsideStates {
     if (writes.length > 0) this.#pipeline.note(roundNote(state, state.serial, writes));
   }
 
-  nextSerial(): number {
-    return (this.#lastSerial = Math.max(this.#lastSerial + 1, Math.floor(this.#now())));
-  }
-
   /** Keeps the state that a rebase replaces, unless a stored state has all the writes that it drops. */
   keepRound(
     key: string,
     former: GroupSnapshot,
     writes: readonly SetAsideWrite[],
     rebase: Rebase | undefined,
-    serial: number = this.nextSerial(),
+    serial: number,
   ): void {
     const shared = this.shared.get(key);
     if (shared?.epoch === former.epoch && rebase?.lacksEarlier === false) {

@@ -1,13 +1,13 @@
 // Keeps the unconfirmed writes of a group that this client deletes, until the server has judged the deletion.
 import { VersionVector, fromBase64, toBase64 } from "@coppice/crdt";
-import type { Group } from "../../../core/directory/group.ts";
-import { eventsOfAll } from "../../../core/events/run-parts.ts";
-import type { GroupEngine } from "../../../core/group/engine.ts";
-import { stateToKeep } from "../../../core/group/kept-state.ts";
-import { setAsideWrite } from "../../rebase/set-aside-writes.ts";
-import { hasNumber, holdsNumber } from "../../../core/group/write-ids.ts";
-import { type DeletedState, WHOLE_GROUP, type WriteNote, type WriteNotes } from "../../rebase/write-notes.ts";
-import type { SetAsideStates } from "../../../core/lifecycle/set-aside-states.ts";
+import type { Group } from "../../core/directory/group.ts";
+import { eventsOfAll } from "../../core/events/run-parts.ts";
+import type { GroupEngine } from "../../core/group/engine.ts";
+import { stateToKeep } from "../../core/group/kept-state.ts";
+import { setAsideWrite } from "./set-aside-writes.ts";
+import { hasNumber, holdsNumber } from "../write-ids.ts";
+import { type DeletedState, WHOLE_GROUP, type WriteNote, type WriteNotes } from "./write-notes.ts";
+import type { SetAsideStates } from "./set-aside-states.ts";
 
 /**
  * Call before a client or guest deletes a group, and with it the parts that it holds. A move out of it may carry what any other

@@ -1,0 +1,7 @@
+import type { CoreEnvironment } from "../../core/peers/core-environment.ts";
+import type { WriteNotes } from "../rebase/write-notes.ts";
+
+/** The core as the parts of a client see it. */
+export interface ClientCore extends CoreEnvironment {
+  readonly notes: WriteNotes;
+}
