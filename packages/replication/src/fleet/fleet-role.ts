@@ -2,8 +2,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
-import { compareLife, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
-import { type Group, refOf } from "../core/directory/group.ts";
+import type { Group } from "../core/directory/group.ts";
 import { selectionOf } from "../core/directory/selections.ts";
 import { isReached } from "../core/sync/catch-up.ts";
 import { ReplicationError } from "../error.ts";
@@ -21,11 +20,13 @@ import { pause } from "../waiting.ts";
 import { FleetHost } from "./fleet-host.ts";
 import { FleetServer } from "./fleet-server.ts";
 import type { FleetStore } from "./fleet-store.ts";
+import { FleetSubdocuments } from "./subdocuments.ts";
 
 const LOOK_AGAIN_MS = 50;
 
 export class FleetRole extends MemberRole {
   readonly fleet: FleetServer;
+  override readonly subdocuments: FleetSubdocuments;
   /** How to release each pinned selection. */
   readonly #pins = new Map<string, () => void>();
 
@@ -44,6 +45,7 @@ export class FleetRole extends MemberRole {
     };
     super(parts, own, services);
     this.fleet = new FleetServer(this.driver, store, pollMs);
+    this.subdocuments = new FleetSubdocuments(this.driver, this.deleteAlone, this.fleet);
   }
 
   override async leave(isClean: boolean): Promise<void> {
@@ -89,73 +91,6 @@ export class FleetRole extends MemberRole {
 
   override host(group: Group, type: AnyCrdtType): GroupHost {
     return new FleetHost(group, type, this, this.fleet);
-  }
-
-  override async delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-    await this.fleet.find(id, signal);
-    const prefix = subdocumentPrefix(id, this.driver.core.groups.get(encodeGroupId(id))?.typeName ?? "");
-    if (prefix !== undefined) await this.#findBoth(id, prefix, signal);
-    await this.#deleteFound(id, signal);
-  }
-
-  /** While one look-up waits, a slow round or a new era can remove from the directory what the other has found. */
-  async #findBoth(root: GroupId, prefix: string, signal: AbortSignal | undefined): Promise<void> {
-    const { fleet } = this;
-    do await Promise.all([fleet.lookUp(prefix, true, signal), fleet.find(root, signal)]);
-    while (!fleet.follower.isCurrent(prefix, true) || !fleet.follower.isCurrent(encodeGroupId(root), false));
-  }
-
-  async #deleteFound(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-    const key = encodeGroupId(id);
-    const [group, followed] = [this.driver.core.groups.get(key), this.fleet.follower.follow(key)];
-    if (group === undefined) return await super.delete(id, signal);
-    const deleted = group.epoch + (group.epoch % 2);
-    this.fleet.checkWritable(group);
-    await super.delete(id, signal);
-    if (followed.epoch >= deleted) return;
-    throw followed.failure?.error ?? new ReplicationError("STORAGE_FAILED", "the deletion was rolled back; try again");
-  }
-
-  /** One append stores all deletions, so that no failure leaves a subdocument without its root. */
-  override async deleteSubdocuments(root: GroupId, signal?: AbortSignal): Promise<void> {
-    const prefix = this.orphanPrefix(root);
-    if (prefix === undefined) return;
-    const { driver, fleet } = this;
-    const deleted = refOf(known(driver, root));
-    if (fleet.follower.follow(deleted.key).epoch < deleted.epoch) {
-      const orphans = this.orphansOf(root).map((id) => known(driver, id));
-      const deleting = super.deleteSubdocuments(root, signal);
-      fleet.tieDeletions(deleted, orphans.map(refOf));
-      await Promise.all([deleting, abortable(driver.committed(), signal)]);
-    }
-    // Slow rounds outlast a look-up, and the listed groups would leave the directory.
-    const release = fleet.hold(prefix);
-    await this.#deleteLateSubdocuments(root, prefix, signal).finally(release);
-  }
-
-  protected override followDeletion(root: Group): void {
-    this.startDeleting(root.id);
-  }
-
-  /** Another server may have created a subdocument between the look-up and the deletion of its root. */
-  async #deleteLateSubdocuments(root: GroupId, prefix: string, signal: AbortSignal | undefined): Promise<void> {
-    const { reloads } = this.fleet.stats();
-    await this.#findBoth(root, prefix, signal);
-    const epochOf = (id: GroupId): number | undefined => this.driver.core.groups.get(encodeGroupId(id))?.epoch;
-    const listed = this.orphansOf(root).map((id) => ({ id, epoch: epochOf(id) }));
-    if (listed.length === 0) return;
-    // The list is newer than what is known of the root, which another server may have restored meanwhile.
-    await this.fleet.find(root, signal);
-    // A new era removes listed groups from the directory.
-    if (this.fleet.stats().reloads !== reloads) return await this.#deleteLateSubdocuments(root, prefix, signal);
-    const stored = this.fleet.follower.follow(encodeGroupId(root)).epoch;
-    const orphans = listed.filter(({ id, epoch }) => epochOf(id) === epoch && compareLife(id, root, stored) < 0);
-    if (orphans.length === 0) return;
-    const deleting = orphans.map(({ id }) => this.#deleteFound(id, signal));
-    // A failover may yet lose the deletion of the root.
-    const deleted = orphans.map(({ id }) => refOf(known(this.driver, id)));
-    this.fleet.tieDeletions({ ...refOf(known(this.driver, root)), epoch: stored }, deleted, true);
-    await Promise.all(deleting);
   }
 
   override async pin(id: GroupId): Promise<void> {

@@ -1,11 +1,7 @@
 // The role of a member: it replicates with peers that it trusts, remembers where they are, and may serve clients.
-import type { VersionVector } from "@coppice/crdt";
-import { type GroupId, type NodeRecord, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
+import { type GroupId, type NodeRecord, domainOf, encodeGroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
-import { type Group, refOf } from "../core/directory/group.ts";
-import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
-import { compareLife, rootOf, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
 import { ARRIVAL_NOTE } from "../core/sync/awaited-restores.ts";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
@@ -22,12 +18,15 @@ import { KnownPeers, toDial } from "./known-peers.ts";
 import type { NodeServices } from "./node-services.ts";
 import { repeatRechecks } from "./repeated-rechecks.ts";
 import { type StoredMembers, keepKnownMembers } from "./stored-members.ts";
+import { type DeleteGroup, Subdocuments } from "./subdocuments.ts";
 
 /** How long `open` waits for the peers' answers. */
 const PROBE_MS = 500;
 const ASK_AGAIN_MS = 500;
 
 export class MemberRole extends LocalRole {
+  protected readonly deleteAlone: DeleteGroup = (id, signal) => super.delete(id, signal);
+  readonly subdocuments: Subdocuments = new Subdocuments(this.driver, this.deleteAlone);
   readonly #services: NodeServices;
   readonly #clientEvents: EarlyEvents | undefined;
   readonly #known: KnownPeers;
@@ -75,9 +74,11 @@ export class MemberRole extends LocalRole {
     await super.start(former, signal);
     this.#services.firstCopy = this.#stored?.firstCopy();
     if (this.#services.firstCopy?.isNewMember === true) members.responder.newcomer.begin();
-    this.driver.core.table.changeListeners.add((key) => this.#watchRoot(key));
+    this.driver.core.table.changeListeners.add((key) => this.subdocuments.changed(key));
     if (options.clients !== undefined) {
-      const events = await serveClients(this.driver, this.#services, options.clients, (id) => this.startDeleting(id));
+      const events = await serveClients(this.driver, this.#services, options.clients, (id) =>
+        this.subdocuments.startDeleting(id),
+      );
       this.#clientEvents?.attach({ ...events, damaged: () => {} });
     }
     if (options.redialKnownPeers ?? true) options.transport?.discovered(toDial(former?.peers ?? []), "record");
@@ -170,72 +171,8 @@ export class MemberRole extends LocalRole {
     }
   }
 
-  override async delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-    // In one tick, so that one commit stores all deletions.
-    await Promise.all([super.delete(id, signal), this.deleteSubdocuments(id, signal)]);
-  }
-
-  /** Deletes the subdocuments of a deleted group, which may have been created again. */
-  async deleteSubdocuments(root: GroupId, signal?: AbortSignal): Promise<void> {
-    await Promise.all(this.orphansOf(root).map((id) => super.delete(id, signal)));
-  }
-
-  protected startDeleting(root: GroupId): void {
-    this.deleteSubdocuments(root).catch((error: unknown) => {
-      const message = `the subdocuments of ${formatGroupId(root)} were not deleted; delete it again: ${String(error)}`;
-      if (!this.isStopped) this.driver.notice("STORAGE_FAILED", message, { group: root });
-    });
-  }
-
-  /** The node that has deleted a root may not have known all subdocuments that this one has accepted. */
-  #watchRoot(key: string): void {
-    const root = this.driver.core.groups.get(key);
-    if (root === undefined || root.epoch === 1 || !(root.phase === "deleted" || root.isEmpty)) return;
-    queueMicrotask(() => {
-      if (!this.isStopped && this.orphansOf(root.id).length > 0) this.followDeletion(root);
-    });
-  }
-
-  /** News of a deletion may be older than a restore whose subdocuments have arrived first, so all peers are asked. */
-  protected followDeletion(root: Group): void {
-    const { core } = this.driver;
-    const orphans = (): Group[] => this.orphansOf(root.id).map((id) => core.groups.get(encodeGroupId(id)) as Group);
-    // Peers may accept writes until they answer, but they will delete them. So only what they had before counts as seen.
-    const seen = new Map<Group, VersionVector>();
-    for (const group of orphans()) if (core.unseen.count(group, undefined) === 0) seen.set(group, group.vector.clone());
-    const end = (): void => {
-      for (const group of this.isStopped ? [] : orphans()) {
-        if (isRestoredEpoch(group.epoch) && group.epoch > root.epoch) continue;
-        // Unlike a deletion of this node's own, this sets aside the writes that nobody else has seen.
-        const enter = (): boolean => {
-          group.isUnseen = true;
-          return core.table.enterEpoch(group, { ...refOf(group), epoch: group.epoch + 1 }, seen.get(group));
-        };
-        if (!enter()) core.table.load(group, enter);
-      }
-    };
-    core.probe(root.key, root.typeName, () => queueMicrotask(end));
-  }
-
-  /** The known subdocuments of a group that have lost their root. */
-  protected orphansOf(root: GroupId): GroupId[] {
-    const { groups } = this.driver.core;
-    const prefix = this.orphanPrefix(root);
-    const epoch = groups.get(encodeGroupId(root))?.epoch ?? 0;
-    const ids: GroupId[] = [];
-    for (let key = prefix; prefix !== undefined && (key = groups.nextKey(prefix, key ?? "")) !== undefined;) {
-      const group = groups.view(key);
-      if (group && group.phase !== "deleted" && rootOf(group.id, group.typeName)?.length === root.length)
-        ids.push(group.id);
-    }
-    return ids.filter((id) => compareLife(id, root, epoch) < 0);
-  }
-
-  protected orphanPrefix(root: GroupId): string | undefined {
-    const group = this.driver.core.groups.get(encodeGroupId(root));
-    if (group === undefined || group.epoch === 1) return undefined;
-    // The type of a group that was created again says nothing about the former one.
-    return subdocumentPrefix(root, group.phase === "deleted" ? group.typeName : "yjs");
+  override delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
+    return this.subdocuments.deleteWithRoot(id, signal);
   }
 
   override async disconnect(peer: PeerId): Promise<void> {

@@ -119,7 +119,7 @@ export class NodeInternals {
    */
   async finishDeletion(root: GroupId, signal: AbortSignal): Promise<void> {
     const { role } = this.#services;
-    if (role instanceof MemberRole) await role.deleteSubdocuments(root, signal);
+    if (role instanceof MemberRole) await role.subdocuments.deleteOrphans(root, signal);
   }
 
   /** Waits for what a call must see of a group, which may be unknown or deleted here. */
