@@ -2,6 +2,7 @@
 import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
+import { NO_EVENT, type Part } from "./client/rebase/write-note.ts";
 import { isActorOf } from "./core/node-name.ts";
 import { type ListDemand, knowBelowInTime, listDemand } from "./keys/timed-listing.ts";
 import { type BaseNode, roleOf } from "./node/base-node.ts";
@@ -9,7 +10,6 @@ import type { MutateOptions } from "./replica/write.ts";
 import type { Role } from "./node/role.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
-import { NO_EVENT, type Part } from "./client/rebase/write-notes.ts";
 import { knowBelow, selectBelow } from "./tabs/through-holder.ts";
 import type { TabDriver } from "./tabs/tab-driver.ts";
 

@@ -1,11 +1,11 @@
 // For a layer above that mirrors a group, as a table does: writes that stay open, and the keys that others change.
 import type { AnyCrdtType, Dot } from "@coppice/crdt";
 import { asProvisional } from "../client/rebase/provisional-engine.ts";
+import type { Part, RowIntent } from "../client/rebase/write-note.ts";
 import type { Origin } from "../core/group/changes.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { spansRestore } from "../core/group/restored-epoch.ts";
 import { writeNumber } from "../client/write-ids.ts";
-import type { Part, WriteNote } from "../client/rebase/write-notes.ts";
 import type { GroupHost } from "./group-host.ts";
 import { Presence } from "./presence.ts";
 import { Replica } from "./replica.ts";
@@ -134,7 +134,7 @@ export class OpenWrite<Mutator> {
   static bundle(
     writes: readonly OpenWrite<unknown>[],
     removes: (write: OpenWrite<unknown>) => boolean,
-    intent: Pick<WriteNote, "carries" | "spares">,
+    intent: Omit<RowIntent, "removes">,
     deletions: readonly Part[] = [],
   ): void {
     const made = writes.flatMap((write) => (write.#event === undefined ? [] : { write, event: write.#event }));

@@ -14,7 +14,7 @@
 import { type Actor, type TimeShift, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupMeta, StorageError } from "@coppice/storage";
 import type { LoginStatus } from "../client/protocol/own-credentials.ts";
-import type { WriteNote } from "../client/rebase/write-notes.ts";
+import type { WriteNote } from "../client/rebase/write-note.ts";
 import type { Arrival } from "../core/sync/awaited-restores.ts";
 import type { Level } from "../core/wire/messages.ts";
 import { copyMeta } from "./copy-meta.ts";

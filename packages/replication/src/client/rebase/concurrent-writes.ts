@@ -2,7 +2,7 @@
 import { type Dot, type Rebaser, VersionVector } from "@coppice/crdt";
 import type { RunEvent } from "../../core/events/run-parts.ts";
 import { isSame, seqUnder, writeNumber } from "../write-ids.ts";
-import type { WriteNote } from "./write-notes.ts";
+import type { WriteNote } from "./write-note.ts";
 
 /**
  * Returns a function that tells whether some of `events` have replaced the write `target` at `path`, and `current` had seen none of

@@ -6,8 +6,9 @@ import type { GroupEngine } from "../../core/group/engine.ts";
 import { stateToKeep } from "../../core/group/kept-state.ts";
 import { setAsideWrite } from "./set-aside-writes.ts";
 import { hasNumber, holdsNumber } from "../write-ids.ts";
-import { type DeletedState, WHOLE_GROUP, type WriteNote, type WriteNotes } from "./write-notes.ts";
+import type { WriteNotes } from "./write-notes.ts";
 import type { SetAsideStates } from "./set-aside-states.ts";
+import { type DeletedState, WHOLE_GROUP, type WriteNote } from "./write-note.ts";
 
 /**
  * Call before a client or guest deletes a group, and with it the parts that it holds. A move out of it may carry what any other

@@ -8,7 +8,7 @@ import { earliest } from "../../core/group/unacknowledged.ts";
 import { ReplicationError } from "../../error.ts";
 import { messageHeadBytes } from "./message-sizes.ts";
 import { Rebase, type RebaseRequest } from "./rebase.ts";
-import type { WriteNote } from "./write-notes.ts";
+import type { WriteNote } from "./write-note.ts";
 
 /** What such an engine is given beside the `EngineEnvironment`. */
 export interface ProvisionalEnvironment {

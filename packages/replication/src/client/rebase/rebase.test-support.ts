@@ -32,7 +32,7 @@ import type { RebaseRequest } from "./rebase.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
 import { writeNumber } from "../write-ids.ts";
 import { ProvisionalEngine } from "./provisional-engine.ts";
-import type { WriteNote } from "./write-notes.ts";
+import type { WriteNote } from "./write-note.ts";
 
 export const START = 1_800_000_000_000;
 export const HOUR = 3_600_000;

@@ -26,7 +26,8 @@ import { type GapFacts, MAY_REMOVE, UNDONE_REMOVALS, markBefore, markOf, markOfL
 import { replacedBy } from "./restored-writes.ts";
 import { affectedBy, undonePairs } from "./undone-pairs.ts";
 import { HeldWrites, actorsWith, hasCopies, isSame, seqUnder, writeNumber } from "../write-ids.ts";
-import type { NotesOfGroup, WriteNote } from "./write-notes.ts";
+import type { Dependencies, WriteNote } from "./write-note.ts";
+import type { NotesOfGroup } from "./write-notes.ts";
 
 const RUN_BYTES_MAX = 128 * 1024;
 
@@ -490,7 +491,7 @@ export class Rebase {
    * Undefined if an event lacks a write that it needs. An undo of several increments may lack some: its copy adds those first, so
    * that it takes back only the others. Returns them.
    */
-  #refunded(event: RunEvent, { needs = [], undoes = [] }: WriteNote = {}): Omitted[] | undefined {
+  #refunded(event: RunEvent, { needs = [], undoes = [] }: Dependencies = {}): Omitted[] | undefined {
     const missing = [...needs, ...undoes].filter((needed) => !this.#find(needed) || this.#noteOf(needed)?.trace);
     if (missing.length === 0) return [];
     const onlyAdds = (each: RunEvent): unknown => this.#rebaser?.onlyAdds?.(each.delta, each);

@@ -1,100 +1,12 @@
-// What a client knows about its writes beside their events. Each note is stored with the commit of its write.
-import { type Actor, type Dot, type HybridTime, VersionVector } from "@coppice/crdt";
-import { type GroupId, type GroupNote, type GroupSnapshot, encodeGroupId } from "@coppice/storage";
+// The notes of all groups; `write-note.ts` defines one. Each note is stored with the commit of its write.
+import { type Dot, VersionVector } from "@coppice/crdt";
+import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../../bytes.ts";
-import { NUMBERS } from "../../core/group/actor-layout.ts";
-import type { StoredWrite } from "./set-aside-writes.ts";
 import { HeldWrites, holdsNumber, writeNumber } from "../write-ids.ts";
+import { type DeletedState, NO_EVENT, type Part, WHOLE_GROUP, type WriteNote } from "./write-note.ts";
 
 /** How the names of the stored records begin. The number of the write follows. */
 export const WRITE_NOTE = "w";
-
-/** The number of the note that belongs to no single write. No write has this number, or a higher one. */
-export const WHOLE_GROUP: number = NUMBERS;
-
-/**
- * The number of a part without an event: the transaction relies on the deletion that has led to the part's epoch. It is treated
- * like a part that this deletion has ended.
- */
-export const NO_EVENT = -1;
-
-export type Part = readonly [key: string, epoch: number, number: number];
-
-/** A state as plain JSON, with its body in Base64, and its unconfirmed writes. */
-export interface DeletedState extends Omit<GroupSnapshot, "vector" | "body"> {
-  readonly vector: readonly (readonly [Actor, number])[];
-  readonly body: string;
-  readonly writes: readonly StoredWrite[];
-  /** Some may be another user's, so they are set aside even if the deletion counts. */
-  readonly isShared: boolean;
-}
-
-/** Plain JSON. */
-export interface WriteNote {
-  /** Own writes of the same group without which this one must not count. */
-  readonly needs?: readonly Dot[];
-  /** The writes that this one undoes. It needs them, too. */
-  readonly undoes?: readonly Dot[];
-  /** The paths of the maps that it has replaced as a whole. It takes over the omitted removals in them. */
-  readonly replaces?: readonly (readonly string[])[];
-  /** Of an omitted increment: the copy of its undo no longer takes it back. */
-  readonly isRefunded?: true;
-  /** The parts of its transaction. Of a large one only the first part lists all, and the others list the first. */
-  readonly parts?: readonly Part[];
-  /** Of a move, in one group or several: whether this part deletes a row. */
-  readonly removes?: boolean | undefined;
-  /** Of a transaction that deletes rows: it gives values to merged fields, which may be those of these rows. */
-  readonly carries?: true | undefined;
-  /** Of a replacement of a table's rows: it leaves some rows as they are shown. */
-  readonly spares?: true | undefined;
-  /** Of the note {@link WHOLE_GROUP} plus an epoch: what an unconfirmed deletion has ended; see `deleted-writes.ts`. */
-  readonly deleted?: DeletedState | undefined;
-  /** Of a part: the others count without it. It is void by itself; or it has no `omit`, and this client has deleted its group. */
-  readonly isNeedless?: boolean;
-  /** Of a part: it and a move out of its group were unconfirmed when this client deleted that. The deletion takes its place. */
-  readonly isTied?: boolean;
-  /** Of a part: it was sent without the others. */
-  readonly wentAlone?: boolean;
-  /** Of a part: a server has confirmed writes of its group and lost them. */
-  readonly wasLost?: boolean;
-  /** Of the oldest unconfirmed write in a snapshot, which hides the time that it followed; see `Run.follows`. */
-  readonly follows?: HybridTime | undefined;
-  /** Of a copy that follows writes of other tabs which its original had not seen: the last event of each actor that it had seen. */
-  readonly seen?: readonly (readonly [Actor, number])[];
-  /** The write is never sent. It is set aside, or it is `void`: the result is the same without it. */
-  readonly omit?: "aside" | "void";
-  readonly reason?: string | undefined;
-  /** Of a void write: the event whose outcome is its own. */
-  readonly shares?: Dot | undefined;
-  /** Of a void undo and its step: the writes whose values the undo puts back, the oldest first. They fail with any of them. */
-  readonly restores?: readonly Dot[];
-  /** Of a void write, until it fails with another write and is listed as set aside: see `SetAsideWrite`. */
-  readonly keys?: readonly string[] | undefined;
-  /** Other nodes have replaced or removed all of its values. Its copy is a trace, which must not be rewritten as a removal. */
-  readonly isOutdated?: true;
-  /** Of an undo that is omitted with its step: the actor of the event that has its id and changes nothing. That event is sent like a write without a note. */
-  readonly trace?: Actor | undefined;
-  /** Of a void write: so many writes right before it share that outcome, too, and have no note of it. */
-  readonly spans?: number;
-  /** A session token names this edit of a document, so it is not merged with others. */
-  readonly isInToken?: true;
-  /** Of the note {@link WHOLE_GROUP}: the last confirmed event of each own actor when the level `none` or a deletion emptied the group. */
-  readonly confirmed?: readonly (readonly [Actor, number])[];
-  /** Of one write that was set aside at the end of an epoch: the last event of each actor that was listed with it. */
-  readonly listed?: readonly (readonly [Actor, number])[];
-  /** Of a write that is set aside: the server has objected to this very event, so that an update may correct it. */
-  readonly isRefused?: boolean;
-  /** Of such a write: another user has made it. */
-  readonly isForeign?: boolean | undefined;
-  /** Of such a write: it is certain that no member holds it. */
-  readonly isUnsent?: boolean;
-  /** Of such a write: what a tab has written on top of it is set aside, too. A rebase could bring its values back. */
-  readonly isFinal?: boolean;
-  /** The time of the write, once a replacement has omitted it. */
-  readonly time?: HybridTime;
-  /** When the note was last changed, in Unix milliseconds. */
-  readonly at?: number;
-}
 
 type Named = { readonly id: GroupId; readonly key: string };
 /** The event that stands for a write now; the note of an omitted write; or undefined if the write is unknown. */
@@ -138,7 +50,7 @@ export class WriteNotes {
     return this.#groups.get(key)?.notes.get(writeNumber(event));
   }
 
-  /** See `WriteNote.confirmed`. */
+  /** See `OfWholeGroup.confirmed`. */
   confirmed(group: Pick<Named, "key">): VersionVector {
     return new VersionVector(this.in(group).get(WHOLE_GROUP)?.confirmed ?? []);
   }
@@ -155,7 +67,7 @@ export class WriteNotes {
   }
 
   /** All parts of a write's transaction, if it has one. */
-  partsOf(note: WriteNote | undefined): NonNullable<WriteNote["parts"]> {
+  partsOf(note: WriteNote | undefined): readonly Part[] {
     const parts = note?.parts ?? [];
     const [first] = parts;
     return (first && this.ofPart(first)?.parts) ?? parts;

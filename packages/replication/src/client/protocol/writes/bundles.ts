@@ -5,11 +5,11 @@ import { RunCollector, eventsOf } from "../../../core/events/run-parts.ts";
 import type { Run } from "../../../core/events/run.ts";
 import { spansRestore } from "../../../core/group/restored-epoch.ts";
 import { hasNumber, holdsNumber } from "../../write-ids.ts";
-import { NO_EVENT, type WriteNote } from "../../rebase/write-notes.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { AccessAnswer } from "../../../core/wire/messages.ts";
 import { isOwed } from "../../rebase/deleted-writes.ts";
 import { messageHeadBytes } from "../../rebase/message-sizes.ts";
+import { NO_EVENT, type Part, type WriteNote } from "../../rebase/write-note.ts";
 import type { ClientCore } from "../client-core.ts";
 
 /** For so many comparison intervals, five minutes by default, a transaction waits for a group that the server does not take. */
@@ -202,7 +202,7 @@ export class Bundles {
     return this.#hasWaited(run, 2 * OBSTACLE_INTERVALS * this.#environment.syncIntervalMs);
   }
 
-  #partsOf(group: Group, run: Run): NonNullable<WriteNote["parts"]> {
+  #partsOf(group: Group, run: Run): readonly Part[] {
     return this.#core.notes.partsOf(this.noteOf(group, run));
   }
 

@@ -6,7 +6,6 @@ import { eventsOfAll } from "../../../core/events/run-parts.ts";
 import type { Omitted, Rebase } from "../../rebase/rebase.ts";
 import { DEPENDS, type StoredWrite, setAsideWrite } from "../../rebase/set-aside-writes.ts";
 import { HeldWrites, holdsNumber, writeNumber } from "../../write-ids.ts";
-import { type DeletedState, NO_EVENT, type WriteNote } from "../../rebase/write-notes.ts";
 import type { GroupRef, State } from "../../../core/wire/messages.ts";
 import type { OwnLevels } from "../../../core/own-levels.ts";
 import type { AwaitedWrites } from "./awaited-writes.ts";
@@ -14,6 +13,7 @@ import { setAsideDeleted } from "../../rebase/deleted-writes.ts";
 import { fitsMessage } from "../../rebase/message-sizes.ts";
 import { asProvisional } from "../../rebase/provisional-engine.ts";
 import type { ProvisionalWrites } from "../../rebase/provisional-writes.ts";
+import { type DeletedState, NO_EVENT, type Part, type WriteNote } from "../../rebase/write-note.ts";
 import type { ClientCore } from "../client-core.ts";
 import type { Plan } from "./group-writes.ts";
 import type { OwnEpochs } from "./own-epochs.ts";
@@ -193,7 +193,7 @@ export class Replacements {
     this.#omitOthers(group, writeNumber(event), parts, note);
   }
 
-  #omitOthers(group: Group, own: number, parts: NonNullable<WriteNote["parts"]>, note: WriteNote): void {
+  #omitOthers(group: Group, own: number, parts: readonly Part[], note: WriteNote): void {
     const { notes, groups } = this.#core;
     for (const [key, , number] of parts) {
       const other = groups.get(key);
