@@ -548,33 +548,52 @@ export class ServerLink implements CoreRole {
     if (level === "unselected") return;
     if (level === "unavailable" || level === "full") return this.#onUnavailable(key, isSingle);
     if (!isSingle) return this.#fallBehind();
-    const isNew = this.#answers.get(key) !== level;
-    const wasExcluded = !selection.replicates(key);
-    this.#answers.set(key, level);
+    this.#onLevel(server, key, level, wasAsked);
+  }
+
+  /** The server has decided about one selected group. `wasAsked`: this answers a selection, and is no later change. */
+  #onLevel(server: Peer, key: string, level: Level, wasAsked: boolean): void {
     const { levels, antiEntropy } = this.#environment;
-    const group = groups.get(key);
-    const isEmptied = levels.get(key) === "none" && group?.phase === "active" && !group.isCompared;
-    if (level !== "none" && isEmptied && (group.isEmpty || this.#refilling.has(key)) && !this.writes.owes(group)) {
+    const group = this.#core.groups.get(key);
+    const isNew = this.#answers.get(key) !== level;
+    const wasExcluded = !this.#core.selection.replicates(key);
+    this.#answers.set(key, level);
+    if (level !== "none" && group !== undefined && this.#mustRefill(group)) {
       this.#refilling.add(key);
       if (isNew) antiEntropy.ask(server, group);
     } else {
       this.#refilling.delete(key);
       levels.set(key, level);
     }
-    // The server may have been restored while it did not answer about the group.
-    if (wasExcluded && level !== "none") this.retention.compare([key]);
-    if (level === "none") {
-      this.#environment.endProbes(key);
-      if (group !== undefined) group.isCompared = false;
-      // The copy may go, and with it the times that a write after a restart must exceed.
-      if (group !== undefined && isNew) this.outbox.changed();
-    } else if (wasExcluded || (!this.#held.has(key) && wasAsked && group === undefined)) this.#fallBehind();
-    // Nothing was pushed while the server waited for this decision.
-    else if (!wasAsked) this.#compareSoon();
+    if (level === "none") this.#onForbidden(key, group, isNew);
+    else this.#onReadable(key, group, wasExcluded, wasAsked);
     if (!isNew || group === undefined) return;
     // A fence at the level `none` has only the client's own events, and another fence may lack those.
     delete this.writes.records.byKey.get(key)?.plan?.fence;
     if (this.writes.isUnsettled(group)) this.writes.advance(server, group);
+  }
+
+  /** Whether the level `none` has emptied a copy, and its state has not come back yet; see `#refilling`. */
+  #mustRefill(group: Group): boolean {
+    const isEmptied =
+      this.#environment.levels.get(group.key) === "none" && group.phase === "active" && !group.isCompared;
+    return isEmptied && (group.isEmpty || this.#refilling.has(group.key)) && !this.writes.owes(group);
+  }
+
+  #onForbidden(key: string, group: Group | undefined, isNew: boolean): void {
+    this.#environment.endProbes(key);
+    if (group === undefined) return;
+    group.isCompared = false;
+    // The copy may go, and with it the times that a write after a restart must exceed.
+    if (isNew) this.outbox.changed();
+  }
+
+  #onReadable(key: string, group: Group | undefined, wasExcluded: boolean, wasAsked: boolean): void {
+    // The server may have been restored while it did not answer about the group.
+    if (wasExcluded) this.retention.compare([key]);
+    if (wasExcluded || (!this.#held.has(key) && wasAsked && group === undefined)) this.#fallBehind();
+    // Nothing was pushed while the server waited for this decision.
+    else if (!wasAsked) this.#compareSoon();
   }
 
   #onUnavailable(key: string, isSingle: boolean): void {

@@ -72,6 +72,9 @@ interface Barrier {
  * leave the node only after the commit that holds them. What changes meanwhile goes into the next commit (group
  * commit). Where a domain publishes at once its events go ahead; states, vectors and acknowledgements wait as ever.
  *
+ * Commits are numbered, and a *ticket* is the number of the commit that holds a change. For example, two writes are made while commit 7
+ * is under way. Both get ticket 8. When commit 8 has succeeded, their events go to the peers, and their promises resolve.
+ *
  * The events of a failed commit are published all the same (fresh incarnations make that safe), unless a deletion
  * waits, and its writes are rejected; from then on `failure` is set, until a commit with snapshots of all groups
  * concerned succeeds. Until then no acknowledgement, vector or state of those groups leaves the node, because a peer
@@ -442,6 +445,26 @@ export class CommitPipeline {
   #start(): void {
     // A commit may begin in the middle of a tick: later events must not overtake those in it.
     this.publishAtOnce();
+    const parts = this.#takeParts();
+    const { deletions, repaired, notes } = this.#next;
+    if (parts.size + deletions.length + repaired.size + notes.length === 0 && !this.#wantsSync) {
+      // What had failed was superseded meanwhile.
+      this.#recovered();
+      // A group may have changed without anything to store, and a write may wait for that.
+      for (const { resolve } of this.#takeWaiters(++this.#lastTicket)) resolve();
+      return this.#passBarriers(() => true);
+    }
+    this.#environment.role().committing?.({ parts, changes: this.#next });
+    this.#inFlight = { ticket: ++this.#lastTicket, parts, changes: this.#next };
+    this.#next = new CatalogueChanges();
+    const isSynced =
+      this.#wantsSync || [...parts.keys()].some((group) => this.#environment.durabilityOf(group) === "sync");
+    this.#wantsSync = false;
+    this.#contents.write(this.#inFlight, isSynced);
+  }
+
+  /** The parts of the next commit: all changed groups, and as many due snapshots as it has room for. */
+  #takeParts(): Map<Group, Part> {
     const parts = new Map<Group, Part>();
     const dirty = this.#dirty;
     this.#dirty = new Set();
@@ -466,21 +489,7 @@ export class CommitPipeline {
       room.take(part.snapshot);
       if ((part.snapshot ?? part.end) !== undefined) parts.set(group, part);
     }
-    const { deletions, repaired, notes } = this.#next;
-    if (parts.size + deletions.length + repaired.size + notes.length === 0 && !this.#wantsSync) {
-      // What had failed was superseded meanwhile.
-      this.#recovered();
-      // A group may have changed without anything to store, and a write may wait for that.
-      for (const { resolve } of this.#takeWaiters(++this.#lastTicket)) resolve();
-      return this.#passBarriers(() => true);
-    }
-    this.#environment.role().committing?.({ parts, changes: this.#next });
-    this.#inFlight = { ticket: ++this.#lastTicket, parts, changes: this.#next };
-    this.#next = new CatalogueChanges();
-    const isSynced =
-      this.#wantsSync || [...parts.keys()].some((group) => this.#environment.durabilityOf(group) === "sync");
-    this.#wantsSync = false;
-    this.#contents.write(this.#inFlight, isSynced);
+    return parts;
   }
 
   /** Takes what a group has for the journal; `takesSnapshot` asks for a snapshot too. */
