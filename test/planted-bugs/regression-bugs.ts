@@ -14,9 +14,9 @@ const regression = (bug: PlantedBug): PlantedBug => ({
 export const REGRESSION_BUGS: readonly PlantedBug[] = [
   {
     name: "a row counts as lost although a write has found it",
-    file: `${REBASE}/omissions.js`,
-    find: "if (this.#returning.has(key))",
-    replace: "if (false)",
+    file: `${REBASE}/row-differences.js`,
+    find: "this.#markFound(key);\n        for ",
+    replace: ";\n        for ",
     oracle: "delivery",
   },
   {
@@ -43,7 +43,7 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "a refused deletion and insertion bar a put",
-    file: `${REBASE}/omissions.js`,
+    file: `${REBASE}/row-differences.js`,
     find: "const isTaken = ",
     replace: "const isTaken = overwritten.has(key) || this.#undeleted.has(key) || ",
     oracle: "delivery",
@@ -51,9 +51,9 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "a refused deletion and insertion bar a deletion",
-    file: `${REBASE}/omissions.js`,
+    file: `${REBASE}/barring-rules.js`,
     find: 'effect === "delete" ?',
-    replace: 'effect === "delete" && !this.#changed.has(key) ?',
+    replace: 'effect === "delete" && !differences.changed.has(key) ?',
     oracle: "delivery",
     hasChecks: true,
   },

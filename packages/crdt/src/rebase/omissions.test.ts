@@ -91,7 +91,8 @@ describe("a replacement of all rows", () => {
   });
 
   test("completes an omitted move", () => {
-    expect(Object.keys(rebase(refused(move("a", "x")), replaceAll("b", "x")).rows)).toEqual(["b", "x"]);
+    const { rows } = rebase(add("a", 5), refused(moveWithStock("a", "x", 5)), replaceAll("b", "x"));
+    expect(rows).toEqual({ b: { text: "replaced", stock: 0 }, x: { text: "replaced", stock: 5 } });
   });
 
   test("is set aside if it completes half a move", () => {

@@ -1,25 +1,31 @@
 // What the writes that a rebase has set aside, or that the server has lost, mean for the later writes.
-import { type Actor, actorNode } from "../actor.ts";
+// `row-differences.ts` records what they leave different, and `barring-rules.ts` judges each later write by that.
+//
+// | term           | meaning                                                                                  |
+// |----------------|------------------------------------------------------------------------------------------|
+// | to count       | of a write: to be in the new state, itself or as a copy                                  |
+// | omitted        | set aside or void; a void write is left out because the result is the same without it    |
+// | to bar         | to require that a write is set aside                                                     |
+// | lost           | seen by the writer, but no longer on the server                                          |
+// | part           | what a transaction of several groups writes to one of them                               |
+// | step           | the writes that one undo takes back                                                      |
+// | move           | a transaction that deletes a row at its origin, and may write it at a target             |
+// | replacement    | a write that states the whole content of a map                                           |
+// | initial values | what an insertion gives to the merged fields of its row, such as counters                |
+// | correction     | an update or put whose copy inserts the row, because the original insertion is omitted   |
+//
+// Each example lists a client's writes in order, and is a test in `omissions.test.ts`. The server has the rows a and b, and the
+// keys x and y are free. A row has the plain field `text` and the counter `stock`.
+import { actorNode } from "../actor.ts";
 import type { Dot } from "../dotted-version-vector.ts";
-import { type Details, PLAIN } from "../kernel/delta-reader.ts";
 import { OP_DELETE } from "../kernel/delta.ts";
 import { KIND_MVREGISTER, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
-import type { Operation } from "../kernel/rebased-operation.ts";
-import { reveal } from "../kernel/register.ts";
-import type { Cancels } from "../kernel/removal.ts";
-import { type MapStore, type RegisterStore, type Stored, inChain } from "../kernel/store.ts";
-import { STAMP } from "../types/schema-stamp.ts";
-import type { Decoded, KernelOmissions, RewriteOperations } from "../kernel/rebased-operation.ts";
+import type { Decoded, KernelOmissions, Operation, RewriteOperations } from "../kernel/rebased-operation.ts";
+import { type MapStore, type RegisterStore, inChain } from "../kernel/store.ts";
+import { isBarred } from "./barring-rules.ts";
 import type { Intent, OmissionFacts, WrittenEvent } from "./rebaser.ts";
-
-/** What an operation does to a row. `put` writes all plain fields of an existing one, and `merge` changes a merged field. */
-type RowEffect = "insert" | "put" | "update" | "merge" | "delete";
-
-interface RowOperation {
-  readonly key: string;
-  readonly effect: RowEffect;
-  readonly details: Details;
-}
+import { RowDifferences } from "./row-differences.ts";
+import { type RowWrite, keysWith, rowOperations, rowWriteOf } from "./row-write.ts";
 
 /** For all types with parts. The rules about rows apply only to a map of rows. */
 export class NestedOmissions implements KernelOmissions {
@@ -28,34 +34,10 @@ export class NestedOmissions implements KernelOmissions {
   readonly #hasRows: boolean;
   /** The omitted events with removals, and the maps in which a later write has taken those over. */
   readonly #removals = new Map<Decoded, Set<string>>();
-  /** The omitted insertions of rows that were not deleted since. Undefined unless a correction may take over their initial values. */
-  readonly #insertions = new Map<string, Decoded | undefined>();
-  /**
-   * Rows that no update may insert. True if the row is still at the origin of a move, or its key has another row, so that only a
-   * move may write it.
-   */
-  readonly #absent = new Map<string, boolean>();
-  /** The entries of `#absent` whose rows an omitted undo has taken out of view. An omitted redo shows them again. */
-  readonly #hidden = new Map<string, boolean | undefined>();
-  /** Rows that exist although the writer has deleted them. True if that deletion was part of a move. */
-  readonly #undeleted = new Map<string, boolean | undefined>();
-  /** Rows whose plain fields an omitted write of several rows has set. They may have shown the content of another row. */
-  readonly #exchanged = new Set<string>();
-  /** Rows whose merged fields have shown an omitted change. */
-  readonly #changed = new Set<string>();
-  /**
-   * Rows with lost writes of other nodes. No rebased deletion can cover those, so the row returns with their authors. False once
-   * a write that counts has found the row.
-   */
-  readonly #returning = new Map<string, boolean>();
-  /**
-   * The rows that a transaction inserts or deletes, from that step until its undo, if another group has omitted both. A write in
-   * between builds on the step, which that group could not know.
-   */
+  readonly #differences = new RowDifferences();
+  /** For each void step whose undo is still to come, the rows that it inserts or deletes. */
   readonly #voidSteps: Set<string>[] = [];
-  /** Whether an omitted move has a part in another group. */
-  #hasHalfMove = false;
-  /** Whether a copy has taken over an omitted removal. Its undo would not restore that. */
+  /** Whether a copy has taken over an omitted removal. */
   #hasTakenOver = false;
 
   constructor(facts: OmissionFacts, read: (event: WrittenEvent) => Decoded, hasRows: boolean) {
@@ -64,110 +46,29 @@ export class NestedOmissions implements KernelOmissions {
     this.#hasRows = hasRows;
   }
 
+  /** It also records void steps and returning rows, so it must see every event once. */
   bars(event: WrittenEvent, intent: Intent = {}): boolean {
-    const { parts, removes, carries, replaces, spares, undoes, omit, isNeedless } = intent;
+    if (this.#mayUndoTakeOver(intent)) return true;
+    if (!this.#hasRows || this.#isOrdinary(intent)) return false;
+    const write = rowWriteOf(this.#read(event), intent);
+    if (isVoidedElsewhere(intent)) this.#followVoidStep(write);
+    else if (this.#buildsOnVoidStep(write)) return true;
     const { isLost } = this.#facts;
-    if (undoes && !omit && this.#hasTakenOver) return true;
-    const isOrdinary = this.#absent.size + this.#undeleted.size + this.#voidSteps.length === 0 && !isLost;
-    if (!this.#hasRows || (isOrdinary && !(omit ?? (removes || carries || replaces)))) return false;
-    const decoded = this.#read(event);
-    const rows = rowOperations(decoded);
-    if (omit === "void" && parts && !isNeedless) {
-      if (undoes && this.#voidSteps.length > 0) this.#voidSteps.splice(-undoes.length);
-      else this.#voidSteps.push(keysWith(rows, "insert", "delete"));
-    } else if (rows.some(({ key }) => this.#voidSteps.some((keys) => keys.has(key)))) return true;
     const mayReturn = (dot: Dot): boolean => actorNode(dot.actor) !== actorNode(event.actor) && isLost?.(dot) === true;
-    // The last write that has followed a lost one does not count. The row may be missing, and no update may insert it.
-    for (const { key } of rows) if (this.#returning.get(key) && !this.#absent.has(key)) this.#absent.set(key, false);
-    for (const { key, details } of rows)
-      if (namedIn(details, decoded.actors).some(mayReturn)) this.#returning.set(key, true);
-    const [deleted, whole] = [keysWith(rows, "delete"), keysWith(rows, "insert", "put")];
-    for (const key of deleted)
-      if ((carries && this.#changed.has(key)) || (removes && (this.#returning.has(key) || this.#exchanged.has(key))))
-        return true;
-    for (const key of whole) if (this.#absent.get(key) && this.#changed.has(key)) return true;
-    // A replacement of all rows also completes the omitted moves within this map, with the values that those have carried.
-    if (replaces?.some((path) => path.length === 0))
-      return (
-        this.#hasHalfMove ||
-        // An import may spare a row that an omitted write has deleted, moved or exchanged.
-        (spares && this.#exchanged.size + this.#undeleted.size > 0) ||
-        [...this.#changed].some((key) => this.#undeleted.get(key) || this.#absent.get(key)) ||
-        [...this.#undeleted].some(([key, isMoved]) => whole.has(key) && (isMoved || removes !== undefined))
-      );
-    return rows.some(({ key, effect }) => {
-      if (removes && deleted.has(key)) return this.#absent.has(key);
-      // No insertion may overwrite a row that has stayed at the origin of a move, and no move or undo one that has stayed at all.
-      if (effect === "insert" && this.#undeleted.get(key)) return true;
-      if (whole.has(key) && (removes !== undefined || undoes) && this.#undeleted.has(key)) return true;
-      if (whole.has(key)) return removes === undefined && this.#absent.get(key);
-      // A plain deletion of an absent row has its effect, unless that row stays at the origin of a move.
-      return effect === "delete" ? this.#absent.get(key) : this.#absent.has(key);
-    });
+    this.#differences.noteReturning(write, mayReturn);
+    return isBarred(write, this.#differences.known);
   }
 
-  counts(event: WrittenEvent, { replaces = [], undoes }: Intent = {}): void {
-    for (const path of replaces) for (const done of this.#removals.values()) done.add(JSON.stringify(path));
-    if (this.#absent.size + this.#insertions.size + this.#returning.size + this.#undeleted.size === 0) return;
-    const rows = rowOperations(this.#read(event));
-    for (const key of keysWith(rows, "delete")) {
-      this.#undeleted.delete(key);
-      this.#insertions.delete(key);
-    }
-    for (const key of keysWith(rows, "insert", "put")) this.#absent.delete(key);
-    for (const key of undoes ? [] : keysWith(rows, "insert")) if (this.#undeleted.has(key)) this.#changed.add(key);
-    for (const { key } of rows) if (this.#returning.has(key)) this.#returning.set(key, false);
-    for (const { key } of rows) if (this.#insertions.has(key)) this.#insertions.set(key, undefined);
+  counts(event: WrittenEvent, intent: Intent = {}): void {
+    for (const path of intent.replaces ?? [])
+      for (const done of this.#removals.values()) done.add(JSON.stringify(path));
+    if (this.#differences.isAffectedByCopies) this.#differences.counts(rowWriteOf(this.#read(event), intent));
   }
 
   setAside(event: WrittenEvent, intent: Intent): void {
-    const { parts, undoes, isRefused, isForeign, isUnsent } = intent;
     const decoded = this.#read(event);
-    if (decoded.operations.kinds.some((kind) => kind < 0)) this.#removals.set(decoded, new Set());
-    const rows = this.#hasRows ? rowOperations(decoded) : [];
-    const deleted = keysWith(rows, "delete");
-    // The copy of a replacement may have completed a move.
-    const removes = (intent.replaces && deleted.size > 0) || intent.removes;
-    this.#hasHalfMove ||= parts !== undefined && removes !== undefined;
-    for (const key of keysWith(rows, "merge")) {
-      this.#changed.add(key);
-      if (this.#insertions.has(key)) this.#insertions.set(key, undefined);
-    }
-    const hasSeveral = parts !== undefined || rows.some(({ key }) => key !== rows[0]?.key);
-    for (const key of hasSeveral ? keysWith(rows, "put", "update") : []) this.#exchanged.add(key);
-    // The server has judged the write, so it had the row.
-    for (const { key } of rows) if (isRefused && this.#returning.has(key)) this.#returning.set(key, false);
-    // Unless its step is omitted, too, the undo of a move leaves the row at the target.
-    const movedBack = new Set(rows.map(({ key }) => key).filter((key) => hasSeveral && !this.#undeleted.has(key)));
-    for (const key of deleted) {
-      if (!this.#absent.has(key)) this.#undeleted.set(key, removes);
-      if (!undoes) continue;
-      this.#hidden.set(key, this.#absent.get(key));
-      this.#absent.delete(key);
-    }
-    for (const key of undoes ? keysWith(rows, "insert") : []) {
-      const entry = movedBack.has(key) || this.#hidden.get(key);
-      if (entry !== undefined) this.#absent.set(key, entry);
-    }
-    const overwritten = keysWith(
-      rows.filter(({ details }) => details.seqs.length > 0),
-      "insert",
-    );
-    const inserted = keysWith(rows, "insert");
-    // An update must not insert a row without the rest of its transaction.
-    const isPart = parts !== undefined || rows.some(({ key }) => !inserted.has(key));
-    for (const key of undoes ? [] : inserted) {
-      // The key has another row, at the origin of a move or of another tab. Later writes must not reach it.
-      const isTaken = this.#undeleted.get(key) || this.#insertions.has(key) || this.#absent.get(key);
-      // The writer has deleted that row, so a `put` or a deletion may replace it, as the insertion would have.
-      const hasStayed = overwritten.has(key) || this.#undeleted.has(key);
-      // The initial values of a part may be the credit of a transfer. Those of a move are safe while its origin is deleted with it.
-      if (isTaken || hasStayed) this.#changed.add(key);
-      else if (!isPart || removes !== undefined) this.#changed.delete(key);
-      this.#insertions.set(key, !isForeign && !hasStayed && isUnsent ? decoded : undefined);
-      if (isTaken || removes !== undefined) this.#absent.set(key, true);
-      else if (isForeign || isPart || hasStayed) this.#absent.set(key, false);
-    }
+    this.#keepRemovals(decoded);
+    if (this.#hasRows) this.#differences.setAside(rowWriteOf(decoded, intent));
   }
 
   rewrite(event: Decoded, rewrite: RewriteOperations, { replaces = [] }: Intent = {}): boolean {
@@ -180,7 +81,7 @@ export class NestedOmissions implements KernelOmissions {
     }
     const carried = new Map<Decoded, Set<string | undefined>>();
     const carries = (key: string): boolean => {
-      const insertion = this.#insertions.get(key);
+      const insertion = this.#differences.insertionOf(key);
       if (insertion !== undefined)
         carried.set(insertion, (carried.get(insertion) ?? new Set<string | undefined>()).add(key));
       return insertion !== undefined;
@@ -189,6 +90,42 @@ export class NestedOmissions implements KernelOmissions {
       rewrite(event, { carries }) &&
       [...carried].every(([insertion, keys]) => rewrite(insertion, { only: ({ path }) => keys.has(path.keys[0]) }))
     );
+  }
+
+  /** Example: delete a (refused); replace all rows by b. The copy of the replacement takes over the deletion of a. */
+  #keepRemovals(decoded: Decoded): void {
+    if (decoded.operations.kinds.some((kind) => kind < 0)) this.#removals.set(decoded, new Set());
+  }
+
+  /**
+   * An undo restores only what the original of its step has removed.
+   *
+   * Example: delete a (refused); replace all rows by b; undo. The copy of the replacement deletes a. The undo would not restore it.
+   */
+  #mayUndoTakeOver({ undoes, omit }: Intent): boolean {
+    return undoes !== undefined && !omit && this.#hasTakenOver;
+  }
+
+  /** Whether no rule about rows can apply, so that the event need not be decoded. */
+  #isOrdinary({ omit, removes, carries, replaces }: Intent): boolean {
+    if (this.#differences.hasMisplacedRows || this.#voidSteps.length > 0 || this.#facts.isLost) return false;
+    return !(omit ?? (removes || carries || replaces));
+  }
+
+  /** Steps are undone in reverse order, so an undo ends the latest ones. */
+  #followVoidStep({ rows, intent: { undoes } }: RowWrite): void {
+    if (undoes && this.#voidSteps.length > 0) this.#voidSteps.splice(-undoes.length);
+    else this.#voidSteps.push(keysWith(rows, "insert", "delete"));
+  }
+
+  /**
+   * Another group that omits a step with its undo cannot know of the writes between them in this group.
+   *
+   * Example: insert x in a transaction of two groups (void); update x; undo the transaction (void). The update would insert x, and
+   * nothing would delete it.
+   */
+  #buildsOnVoidStep({ rows }: RowWrite): boolean {
+    return rows.some(({ key }) => this.#voidSteps.some((keys) => keys.has(key)));
   }
 
   /** @param kept the rows that the replacement, which is of this `time`, writes */
@@ -203,34 +140,7 @@ export class NestedOmissions implements KernelOmissions {
   }
 }
 
-function rowOperations({ operations: { paths, keys, values, details }, time }: Decoded): RowOperation[] {
-  return paths
-    .map(({ keys: [above] }, index): RowOperation => ({
-      key: above ?? (keys[index] as string),
-      effect: above === undefined ? effectOf(values[index], time) : "merge",
-      details: details[index] ?? PLAIN,
-    }))
-    .filter(({ key }) => key !== "" && key !== STAMP);
-}
-
-function effectOf(stored: Stored, time: number): RowEffect {
-  const value = reveal(stored);
-  if (Array.isArray(value)) return value[1] >= time ? "put" : "update";
-  return value === undefined ? "delete" : "insert";
-}
-
-function keysWith(rows: readonly RowOperation[], ...effects: readonly RowEffect[]): Set<string> {
-  return new Set(rows.filter(({ effect }) => effects.includes(effect)).map(({ key }) => key));
-}
-
-/** The events whose values an operation replaces or removes. */
-function namedIn({ actors, seqs, cancels }: Details, names: readonly Actor[]): Dot[] {
-  const cancelled = ({ rows, children }: Cancels): Dot[] => [
-    ...rows.map(({ actor, last }) => ({ actor: names[actor] as Actor, seq: last })),
-    ...[...children.values()].flat().flatMap(cancelled),
-  ];
-  return [
-    ...actors.map((actor, index) => ({ actor: names[actor] as Actor, seq: seqs[index] as number })),
-    ...cancels.flatMap(([, each]) => each.flatMap(cancelled)),
-  ];
+/** Whether a part is void because another group has omitted both its transaction and the undo of that. */
+function isVoidedElsewhere({ omit, parts, isNeedless }: Intent): boolean {
+  return omit === "void" && Boolean(parts) && !isNeedless;
 }

@@ -50,11 +50,11 @@ export const move = (from: string, to: string): Write =>
   noted(together(remove(from), put(to, "moved")), { removes: true });
 export const moveWithStock = (from: string, to: string, stock: number): Write =>
   noted(together(move(from, to), add(to, stock)), { removes: true, carries: true });
-/** Leaves only the rows with these keys. */
+/** Leaves only the rows with these keys, each with the stock that it shows. */
 export const replaceAll = (...keys: readonly string[]): Write => ({
   change: (rows) => {
     for (const key of Array.from(rows.keys())) if (!keys.includes(key)) rows.delete(key);
-    for (const key of keys) rows.set(key, { text: "replaced" });
+    for (const key of keys) rows.set(key, { text: "replaced" }, undefined, undefined, "values");
   },
   intent: { replaces: [[]] },
 });
