@@ -1,4 +1,4 @@
-// Faults to plant into the build, each with the run of the simulation that must notice it.
+// Faults to plant into the build, each with the run of the simulation or the test that must notice it.
 import type { PlanOptions } from "../simulation/plan.ts";
 import { ACCESS_BUGS } from "./access-bugs.ts";
 import { FLEET_BUGS } from "./fleet-bugs.ts";
@@ -27,6 +27,15 @@ export interface PlantedBug {
   readonly isOfSealed?: boolean;
   /** Whether the worlds of a fleet are to notice it. */
   readonly isOfFleet?: boolean;
+  /** The test that must notice it, in place of a simulation. */
+  readonly test?: NamedTest;
+}
+
+export interface NamedTest {
+  /** From the root of the repository. It must lie outside the bug's package, whose own tests import the sources. */
+  readonly file: string;
+  /** The titles of its suites and its own, joined by spaces. */
+  readonly name: string;
 }
 
 const core = (name: string, file: string, find: string, replace: string, options: PlanOptions = {}): PlantedBug => ({

@@ -1,9 +1,14 @@
 // A module loader hook that plants one fault. Runs on the loader's own thread.
 import type { PlantedBug } from "./bugs.ts";
 
-let planted: PlantedBug | undefined;
+export interface Planting extends PlantedBug {
+  /** The changed module creates this file at its end, which proves that it was loaded and is valid. */
+  readonly markFile?: string;
+}
 
-export function initialize(bug: PlantedBug): void {
+let planted: Planting | undefined;
+
+export function initialize(bug: Planting): void {
   planted = bug;
 }
 
@@ -22,7 +27,12 @@ export async function load(
   if (bug === undefined) return loaded;
   const { source } = loaded;
   const text = typeof source === "string" ? source : new TextDecoder().decode(source);
-  return { ...loaded, source: plant(text, bug) };
+  return { ...loaded, source: plant(text, bug) + markingCode(bug) };
+}
+
+function markingCode({ markFile }: Planting): string {
+  if (markFile === undefined) return "";
+  return `\nimport { writeFileSync as markPlanted } from "node:fs"; markPlanted(${JSON.stringify(markFile)}, "");`;
 }
 
 /** The text with the fault in it. Throws when its place is not there exactly once: then the list must be mended. */

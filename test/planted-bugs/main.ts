@@ -1,4 +1,4 @@
-// `npm run planted-bugs`: each fault of the list must be noticed by the simulation within its budget of seeds.
+// `npm run planted-bugs`: each fault of the list must be noticed by the simulation within its budget of seeds, or by its test.
 import { fork } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -51,12 +51,12 @@ async function work(): Promise<void> {
     });
     if (oracle === undefined) missed++;
     else recorded[bug.name] = seed;
-    const result = oracle === undefined ? `**nothing** | ${seed} without` : `${oracle} | ${seed}`;
-    console.log(`| ${bug.name} | \`${bug.file}\` | ${result} |`);
+    const where = bug.test?.name ?? (oracle === undefined ? `${seed} without` : seed);
+    console.log(`| ${bug.name} | \`${bug.file}\` | ${oracle ?? "**nothing**"} | ${where} |`);
   }
 }
 
-console.log("| planted bug | file | noticed by | at seed |");
+console.log("| planted bug | file | noticed by | at seed, or in test |");
 console.log("| --- | --- | --- | --- |");
 await Promise.all(Array.from({ length: Number(values.workers) }, work));
 console.log(`\n${bugs.length - missed} of ${bugs.length} planted bugs noticed`);

@@ -1,5 +1,5 @@
 import { execFile, execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { IS_FULL } from "../support/depth.ts";
@@ -21,6 +21,11 @@ describe("planted bugs", () => {
     },
   );
 
+  test("the files of the named tests exist", () => {
+    const files = PLANTED_BUGS.flatMap((bug) => bug.test?.file ?? []);
+    expect(files.filter((file) => !existsSync(`${root}/${file}`))).toEqual([]);
+  });
+
   test("the simulation notices one of them in a few seeds, and passes those seeds without it", { tags: "deep" }, () => {
     const node = (...args: string[]): string => execFileSync(process.execPath, args, { cwd: root, encoding: "utf8" });
     const planted = node("test/dist/planted-bugs/main.js", "--only", "the clock may stand still", "--seeds", "5");
@@ -30,7 +35,7 @@ describe("planted bugs", () => {
 
   // The limit leaves room for a search, which is needed when the recorded seeds are out of date.
   test(
-    "the simulation notices each of them, or in a slice every eighth",
+    "the simulation or a named test notices each of them, or in a slice every eighth",
     { tags: "deep", timeout: 3_600_000 },
     async () => {
       const every = IS_FULL ? 1 : 8;

@@ -1,11 +1,11 @@
-// Runs in a process of its own: plants the fault it is sent, then runs seeds until one notices.
+// Runs in a process of its own: plants the fault it is sent, then runs seeds until one notices, or the test that it names.
 import { register } from "node:module";
 import type { PlantedBug } from "./bugs.ts";
 
 /** What it takes to notice a fault. */
 export interface Catch {
-  /** The seed that noticed it, or the last one tried. */
-  readonly seed: number;
+  /** The seed that noticed it, or the last one tried. A named test has none. */
+  readonly seed?: number;
   readonly oracle: string | undefined;
   readonly message: string;
 }
@@ -28,6 +28,11 @@ process.once("message", (task: Task) => {
 });
 
 async function run({ bug, firstSeed, seedsMax }: Task): Promise<Catch> {
+  if (bug.test !== undefined) {
+    const { failureOf } = await import("./named-test.ts");
+    const failure = await failureOf(bug, bug.test);
+    return { oracle: failure === undefined ? undefined : bug.test.file, message: failure ?? "" };
+  }
   register("./loader.js", import.meta.url, { data: bug });
   // Only now, so that every module passes through the hook.
   const runSeed = await (bug.isOfAccess === true

@@ -1,0 +1,55 @@
+// Runs the test that a bug names, with the bug and without it.
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { type TestResult, startVitest } from "vitest/node";
+import type { NamedTest, PlantedBug } from "./bugs.ts";
+import type { Planting } from "./loader.ts";
+
+const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
+/** A busy machine causes timeouts too, and a `ReferenceError` means that the replacement no longer fits the code around it. */
+const INCONCLUSIVE = /^(Error: (Test timed out|Hook timed out|the world has not ended)|ReferenceError)/;
+
+/**
+ * Returns how the test fails with the bug, or undefined if it passes. Throws if the result proves nothing. It changes
+ * `process.env`, so it needs a process of its own.
+ */
+export async function failureOf(bug: PlantedBug, test: NamedTest): Promise<string | undefined> {
+  const folder = mkdtempSync(join(tmpdir(), "coppice-planted-"));
+  const markFile = join(folder, "mark");
+  try {
+    const { errors } = await runTest(test, { ...bug, markFile });
+    if (!existsSync(markFile)) throw new Error(`${test.file} has not loaded ${bug.file} with the bug`);
+    if (errors?.[0] === undefined) return undefined;
+    const failure = `${errors[0].name}: ${errors[0].message}`;
+    if (INCONCLUSIVE.test(failure)) throw new Error(`"${test.name}" fails for the wrong reason: ${failure}`);
+    // The loader stays, because it alone can fail a test: it slows `import()` down, while a virtual clock runs on.
+    const control = await runTest(test, { name: bug.name, file: bug.file, find: bug.find, replace: bug.find });
+    if (control.state !== "passed") throw new Error(`"${test.name}" also fails without the bug`);
+    return failure;
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** The option of Node.js that registers the loader in the process that vitest starts for the test. */
+function plantingOption(data: Planting): string {
+  const args = JSON.stringify(["./loader.js", import.meta.url, { data }]);
+  const source = `import { register } from "node:module"; register(...${args});`;
+  return `--import=data:text/javascript,${encodeURIComponent(source)}`;
+}
+
+async function runTest({ file, name }: NamedTest, planting: Planting): Promise<TestResult> {
+  // With a depth, tests import the built packages.
+  Object.assign(process.env, { COPPICE_TEST_DEPTH: "deep", NODE_OPTIONS: plantingOption(planting) });
+  const testNamePattern = new RegExp(`^${name.replaceAll(/\W/g, "\\$&")}$`);
+  const vitest = await startVitest("test", [file], { root: ROOT, watch: false, reporters: [{}], testNamePattern });
+  const modules = vitest.state.getTestModules();
+  const [error] = modules.flatMap((each) => each.errors());
+  if (error !== undefined) throw new Error(`${file} cannot be loaded: ${error.message}`);
+  const results = modules.flatMap((each) => Array.from(each.children.allTests(), (test) => test.result()));
+  const ended = results.filter(({ state }) => state === "passed" || state === "failed");
+  if (ended.length !== 1) throw new Error(`${ended.length} tests called "${name}" have run in ${file}`);
+  return ended[0] as TestResult;
+}
