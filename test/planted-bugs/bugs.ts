@@ -3,6 +3,7 @@ import type { PlanOptions } from "../simulation/plan.ts";
 import { ACCESS_BUGS } from "./access-bugs.ts";
 import { FLEET_BUGS } from "./fleet-bugs.ts";
 import { LIST_BUGS } from "./list-bugs.ts";
+import { RECOVERY_BUGS } from "./recovery-bugs.ts";
 import { SEALED_BUGS } from "./sealed-bugs.ts";
 
 /** One small fault, put into the built code as it is loaded, and never into what ships. */
@@ -358,4 +359,5 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...SEALED_BUGS,
   ...ACCESS_BUGS,
   ...FLEET_BUGS,
+  ...RECOVERY_BUGS,
 ];
