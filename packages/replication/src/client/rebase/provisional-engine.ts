@@ -7,7 +7,8 @@ import { type EngineArguments, type EngineEnvironment, GroupEngine } from "../..
 import { earliest } from "../../core/group/unacknowledged.ts";
 import { ReplicationError } from "../../error.ts";
 import { messageHeadBytes } from "./message-sizes.ts";
-import { Rebase, type RebaseRequest } from "./rebase.ts";
+import type { RebaseRequest } from "./rebase-request.ts";
+import { Rebase } from "./rebase.ts";
 import type { WriteNote } from "./write-note.ts";
 
 /** What such an engine is given beside the `EngineEnvironment`. */

@@ -1,7 +1,6 @@
 // Applies a node's own events again on a state that lacks what they followed. See "Rebase" in `docs/reference/client-protocol.md`.
 import {
   type Actor,
-  type AnyCrdtType,
   type Dot,
   type HybridTime,
   type RebaseContext,
@@ -18,66 +17,17 @@ import { RunCollector, type RunEvent, eventsOfAll } from "../../core/events/run-
 import type { Run } from "../../core/events/run.ts";
 import { copyActor, heirActor } from "../../core/group/actor-layout.ts";
 import { CausalPast } from "../../core/group/causal-past.ts";
-import type { StateTransfer } from "../../core/group/changes.ts";
 import { concurrencyOf } from "./concurrent-writes.ts";
 import { ZERO_DIGEST } from "../../core/group/digest.ts";
 import { writePart } from "../../core/group/own-events.ts";
 import { type GapFacts, MAY_REMOVE, UNDONE_REMOVALS, markBefore, markOf, markOfLacking } from "./gaps.ts";
 import { replacedBy } from "./restored-writes.ts";
-import { affectedBy, undonePairs } from "./undone-pairs.ts";
 import { HeldWrites, actorsWith, hasCopies, isSame, seqUnder, writeNumber } from "../write-ids.ts";
-import type { Dependencies, WriteNote } from "./write-note.ts";
-import type { NotesOfGroup } from "./write-notes.ts";
+import type { RebaseRequest, RebaseSource } from "./rebase-request.ts";
+import { VoidPairs } from "./void-pairs.ts";
+import type { Dependencies, OfSetAsideWrite, WriteNote } from "./write-note.ts";
 
 const RUN_BYTES_MAX = 128 * 1024;
-
-export interface RebaseRequest {
-  /** The whole state to build on; undefined for an empty one. */
-  readonly base: StateTransfer | undefined;
-  /** Own runs in the order in which they were made. Writes that the base holds are skipped. */
-  readonly runs: readonly Run[];
-  /** Whether an event must be left out, because the server would refuse it. */
-  isExcluded(event: RunEvent): boolean;
-  /** Why the server has refused an event. It is left out, and so are its values in later writes of the same rows. */
-  refusalOf?(event: Dot): string | undefined;
-  /** Whether an excluded event is another user's. */
-  isForeign?(event: Dot): boolean;
-  /** Whether an event is excluded only for its size. A document's difference can then carry all of it but its largest values. */
-  isTooLarge?(event: RunEvent): boolean;
-  readonly notes?: NotesOfGroup;
-  /** For a tab: the unconfirmed events that it shows and that a leader has judged. The notes say which are omitted, and why. */
-  readonly seen?: readonly RunEvent[] | undefined;
-  /** See `WriteNotes.mirrors`. */
-  mirrors?(undo: WriteNote, step: WriteNote): boolean;
-  /** Whether it is certain that no member holds an event. */
-  isUnsent(event: Dot): boolean;
-  /** Whether the node may make further events. */
-  readonly mayWrite: boolean;
-  /** Whether the base is from a sole server. In a cluster, a client could give one id to different writes at two members. */
-  readonly isSole?: boolean;
-  /** Whether the base has own events of which the former state has only copies. A removal of those has not covered them. */
-  readonly hasOriginals?: boolean | undefined;
-  /** The digits of a former id of this node, which never had a link. What remains of its writes is written again. */
-  readonly guest?: string | undefined;
-  readonly shift?: TimeShift | undefined;
-  /** For copies without ids, which a released leader tab has put into the base: the copy of an event, or its original. */
-  readonly renamed?: ((event: Dot, isCopy: boolean) => Dot | undefined) | undefined;
-  /**
-   * For a document at this size limit, or `Infinity` for a long backlog: the events are replaced by their net effect, without the content that they have added
-   * and deleted again.
-   */
-  readonly condenseTo?: number | undefined;
-}
-
-/** What the group adds to a request. */
-export interface RebaseSource {
-  readonly type: AnyCrdtType;
-  readonly state: unknown;
-  readonly vector: VersionVector;
-  readonly now: HybridTime;
-  readonly deltaBytesMax: number;
-  newActor(): Actor;
-}
 
 /** A write that is not in the result, and what to note of it. */
 export interface Omitted {
@@ -85,7 +35,31 @@ export interface Omitted {
   note: WriteNote;
 }
 
-/** The constructor computes the result on a copy of the base, and changes nothing. */
+type Context = RebaseContext<unknown>;
+
+/** A write at its turn, with the facts by which the rules decide about it. */
+interface Candidate {
+  readonly event: RunEvent;
+  readonly note: WriteNote | undefined;
+  readonly context: Context;
+  /** Why the server has refused the event, if it has. */
+  readonly reason: string | undefined;
+  /** The event cannot be sent as it is. */
+  readonly isUnfit: boolean;
+  /** Nor can a copy of it. */
+  readonly isExcluded: boolean;
+  /** It is excluded, or its type finds that it builds on an omitted write. */
+  readonly isBarred: boolean;
+  /** A rebase that this device has forgotten has omitted it. */
+  readonly wasOmitted: boolean;
+}
+
+/**
+ * The constructor computes the result on a copy of the base, and changes nothing.
+ *
+ * For example, a client has events a:1 to a:3, and the server refuses a:2. Event a:1 is kept, and a:2 is set aside. Event a:3 cannot
+ * follow a gap, so it is written again as a copy under a new actor. If it needs a:2, it is set aside, too.
+ */
 export class Rebase {
   /** To be applied on the base, in order. Some are the original events, which keep their ids. */
   declare readonly runs: readonly Run[];
@@ -200,7 +174,7 @@ export class Rebase {
     return this.#copies.get(writeNumber(event)) ?? this.#inBase.find(event) ?? this.#request.renamed?.(event, false);
   }
 
-  #context(): RebaseContext<unknown> {
+  #context(): Context {
     const { shift, renamed } = this.#request;
     return {
       former: this.#source.state,
@@ -252,77 +226,164 @@ export class Rebase {
   }
 
   /**
-   * Returns whether an event was excluded for its content or its author.
+   * Takes or omits each write that the base lacks, in order. Returns whether an event was excluded for its content or its author.
    *
    * @param removers the last event of each actor of which the base may lack a removal
    */
-  #takeAll(context: RebaseContext<unknown>, removers: readonly Dot[]): boolean {
-    const request = this.#request;
-    const { seen = [] } = request;
-    const all = this.#readEvents(seen);
+  #takeAll(context: Context, removers: readonly Dot[]): boolean {
+    const all = this.#readEvents(this.#request.seen ?? []);
     const events = all.filter((event) => !this.#find(event));
     for (const event of events) this.#open.add(writeNumber(event));
-    const everywhere = new Set<number>();
-    const voided = this.#pairs(all, everywhere);
-    for (const undo of all) this.#followTrace(undo, events, voided, everywhere);
-    const isLost = this.lacksEarlier ? ({ actor, seq }: Dot) => this.#past.known(actor) < seq : undefined;
-    const omissions = this.#rebaser?.omissions?.({ isLost });
-    if (omissions) this.#recall(seen, omissions);
-    let hasExcluded = false;
+    const pairs = this.#voidPairs(all);
+    const omissions = this.#omissionsOfType();
     this.#source.type.foresee?.(
       this.#state,
       events.map(({ delta }) => delta),
     );
-    const outdatedOf =
-      request.isSole && context.earlier === "copied"
-        ? this.#rebaser?.outdated?.(this.#state, events, context, firstAfter(removers, events))
-        : [];
+    const outdated = this.#outdatedIn(events, context, removers);
+    let hasExcluded = false;
     for (const [index, event] of events.entries()) {
-      const [note, outdated] = [this.#noteOf(event), outdatedOf?.[index]];
-      const [reason, shares] = [request.refusalOf?.(event), voided.get(event)];
-      const isUnfit = reason !== undefined || request.isExcluded(event);
-      // The server may have refused an encrypted write only for the checkpoint that came with it.
-      const delta = isUnfit ? this.#rebaser?.lean?.(event.delta, event) : undefined;
-      const isExcluded = delta === undefined ? isUnfit : request.isExcluded({ ...event, delta });
-      const isBarred = omissions?.bars(event, note) || isExcluded;
-      const wasOmitted = this.#wasOmitted(event);
-      const rewrite = (refunded: readonly Omitted[]): boolean =>
-        this.#rewrite(event, { ...context, omissions, outdated }, refunded);
-      const refunded =
-        isBarred || wasOmitted || request.condenseTo !== undefined ? undefined : this.#refunded(event, note);
-      hasExcluded ||= isExcluded && request.isTooLarge?.(event) !== true;
-      if (note?.omit !== undefined) this.#omit(event, { omit: note.omit, reason: reason ?? note.reason });
-      // A leader lists the void writes that fail with another one, but not those that a tab still holds.
-      else if (voided.has(event) && !(request.seen && shares && this.#isAside(shares)))
-        this.#omit(event, { omit: "void", shares, isNeedless: !everywhere.has(writeNumber(event)) });
-      else if (
-        !refunded ||
-        (this.omitted.length + seen.length > 0 && this.#restoredBy(event).some((each) => this.#isAside(each))) ||
-        !((!isUnfit && !outdated?.size && this.#keep(event)) || rewrite(refunded))
-      )
-        this.#omit(event, { omit: "aside", reason });
-      else if (!this.#find(event)) this.#omit(event, { omit: "void", isNeedless: true });
-      else for (const each of refunded) each.note = { ...each.note, isRefunded: true };
-      const last = this.omitted.at(-1);
-      if (last?.event !== event) omissions?.counts(event, note);
-      else if (omissions && last.note.omit === "aside") {
-        // If an earlier rebase could have copied the write, the server has refused it, or else another part of its transaction.
-        const isRefused = reason !== undefined || (wasOmitted && !isBarred && !note?.parts && rewrite([]));
-        last.note = {
-          ...last.note,
-          isRefused,
-          isForeign: request.isForeign?.(event),
-          isUnsent: request.isUnsent(event),
-        };
-        omissions.setAside(event, { ...note, ...last.note });
-      }
+      const write = this.#examine(event, { ...context, omissions, outdated: outdated[index] });
+      hasExcluded ||= write.isExcluded && this.#request.isTooLarge?.(event) !== true;
+      // The first rule that omits the write decides.
+      const omission = this.#omittedByNote(write) ?? this.#voidWithUndo(write, pairs) ?? this.#takeOrOmit(write);
+      if (omission === undefined) omissions?.counts(event, write.note);
+      else this.#tellType(write, this.#omit(event, omission));
       this.#open.delete(writeNumber(event));
     }
     return hasExcluded;
   }
 
+  #voidPairs(all: readonly RunEvent[]): VoidPairs {
+    const environment = {
+      ...this.#facts,
+      request: this.#request,
+      rebaser: this.#rebaser,
+      lacksEarlier: this.lacksEarlier,
+      wasOmitted: (event: Dot) => this.#wasOmitted(event),
+    };
+    const pairs = new VoidPairs(environment, all);
+    for (const undo of pairs.traced) this.#omit(undo, { omit: "void" });
+    return pairs;
+  }
+
+  /** The type's own rules about writes that build on omitted ones. */
+  #omissionsOfType(): Context["omissions"] {
+    const isLost = this.lacksEarlier ? ({ actor, seq }: Dot) => this.#past.known(actor) < seq : undefined;
+    const omissions = this.#rebaser?.omissions?.({ isLost });
+    if (omissions) this.#recall(this.#request.seen ?? [], omissions);
+    return omissions;
+  }
+
+  /**
+   * For each event, the operations that another client has replaced or removed while a sole server lacked them.
+   *
+   * Example: Ann adds a key, Bob removes it, and the server loses both writes. Bob sends his again first. Ann's must not bring it back.
+   */
+  #outdatedIn(events: readonly RunEvent[], context: Context, removers: readonly Dot[]): readonly Context["outdated"][] {
+    if (!this.#request.isSole || context.earlier !== "copied") return [];
+    return this.#rebaser?.outdated?.(this.#state, events, context, firstAfter(removers, events)) ?? [];
+  }
+
+  #examine(event: RunEvent, context: Context): Candidate {
+    const note = this.#noteOf(event);
+    const reason = this.#request.refusalOf?.(event);
+    const isUnfit = reason !== undefined || this.#request.isExcluded(event);
+    const isExcluded = isUnfit && !this.#fitsWithoutCheckpoint(event);
+    // The type must see every event, also an excluded one.
+    const isBarred = context.omissions?.bars(event, note) || isExcluded;
+    return { event, note, context, reason, isUnfit, isExcluded, isBarred, wasOmitted: this.#wasOmitted(event) };
+  }
+
+  /**
+   * The server may have refused an encrypted write only for the checkpoint that came with it.
+   *
+   * Example: a write of ten bytes carries the whole state, and so exceeds the message size. Its copy carries only the ten bytes.
+   */
+  #fitsWithoutCheckpoint(event: RunEvent): boolean {
+    const delta = this.#rebaser?.lean?.(event.delta, event);
+    return delta !== undefined && !this.#request.isExcluded({ ...event, delta });
+  }
+
+  /**
+   * A write is omitted if its note says so.
+   *
+   * Example: a move inserts a row in another group, where it is refused. That group's rebase has noted that the removal here is omitted.
+   */
+  #omittedByNote({ note, reason }: Candidate): WriteNote | undefined {
+    return note?.omit === undefined ? undefined : { omit: note.omit, reason: reason ?? note.reason };
+  }
+
+  /**
+   * An undo and its step are void together; see `VoidPairs`.
+   *
+   * Example: a user sets the title to A, then to B, and undoes B. The server refuses A, which a copy of the undo would write again.
+   */
+  #voidWithUndo({ event }: Candidate, pairs: VoidPairs): WriteNote | undefined {
+    const omission = pairs.omissionOf(event);
+    // A leader lists the void writes that fail with another one, but not those that a tab still holds.
+    const failsInTab = this.#request.seen && omission?.shares && this.#isAside(omission.shares);
+    return failsInTab ? undefined : omission;
+  }
+
+  /**
+   * Any other write is kept as it is, or else copied. It is set aside if neither is safe, and void if its copy would be empty. Returns
+   * undefined if the result has the write.
+   *
+   * Example: the insertion of a list element is refused. An edit of that element is set aside, and one of another element is copied.
+   */
+  #takeOrOmit({ event, note, context, reason, isUnfit, isBarred, wasOmitted }: Candidate): WriteNote | undefined {
+    const aside: WriteNote = { omit: "aside", reason };
+    // The events of a condensed document return as one difference; see `#addDifference`.
+    if (isBarred || wasOmitted || this.#request.condenseTo !== undefined) return aside;
+    const refunded = this.#refunded(event, note);
+    if (refunded === undefined || this.#restoresSetAside(event)) return aside;
+    const isKept = !isUnfit && !context.outdated?.size && this.#keep(event);
+    if (!isKept && !this.#rewrite(event, context, refunded)) return aside;
+    if (!this.#find(event)) return { omit: "void", isNeedless: true };
+    for (const each of refunded) each.note = { ...each.note, isRefunded: true };
+    return undefined;
+  }
+
+  /**
+   * An undo is set aside if it would put back the value of a write that is set aside.
+   *
+   * Example: the server refuses the title A, and accepts the later title B. The undo of B would write A.
+   */
+  #restoresSetAside(undo: RunEvent): boolean {
+    if (this.omitted.length === 0 && !this.#request.seen?.length) return false;
+    return this.#restoredBy(undo).some((each) => this.#isAside(each));
+  }
+
+  /**
+   * The type learns why a write is set aside, because that decides about the later ones.
+   *
+   * Example: a check refuses a new row, and an update corrects it. The update counts, unless another user has inserted the row.
+   */
+  #tellType(write: Candidate, omitted: Omitted): void {
+    const { event, note, context } = write;
+    if (context.omissions === undefined || omitted.note.omit !== "aside") return;
+    const why: OfSetAsideWrite = {
+      isRefused: write.reason !== undefined || this.#wasRefused(write),
+      isForeign: this.#request.isForeign?.(event),
+      isUnsent: this.#request.isUnsent(event),
+    };
+    omitted.note = { ...omitted.note, ...why };
+    context.omissions.setAside(event, { ...note, ...omitted.note });
+  }
+
+  /**
+   * If a forgotten rebase has omitted a write that it could have copied, the server has refused that write. Of a transaction, it may
+   * have refused another part. The copy that is tried here is rolled back.
+   *
+   * Example: a restored device has writes 1 and 2, and the server has only a copy of 2.
+   */
+  #wasRefused({ event, note, context, isBarred, wasOmitted }: Candidate): boolean {
+    return wasOmitted && !isBarred && !note?.parts && this.#rewrite(event, context, []);
+  }
+
   /** Repeats what a leader has learned from the events that it has judged. */
-  #recall(seen: readonly RunEvent[], omissions: NonNullable<RebaseContext<unknown>["omissions"]>): void {
+  #recall(seen: readonly RunEvent[], omissions: NonNullable<Context["omissions"]>): void {
     for (const event of seen) {
       const note = this.#noteOf(event);
       // This finds the rows in which it follows a lost write.
@@ -428,65 +489,6 @@ export class Rebase {
     return true;
   }
 
-  /** A device that was restored may find an undo without its step. That is a trace, which their other groups may lack. */
-  #followTrace(
-    undo: RunEvent,
-    events: RunEvent[],
-    voided: Map<RunEvent, Dot | undefined>,
-    everywhere: Set<number>,
-  ): void {
-    const note = this.#noteOf(undo);
-    if (!note?.undoes || !this.#find(undo) || note.undoes.some((step) => this.#find(step))) return;
-    const numbers = note.undoes.map(writeNumber);
-    for (const event of events.filter((each) => numbers.includes(writeNumber(each)))) {
-      const step = this.#noteOf(event);
-      voided.set(event, step?.undoes?.at(-1));
-      if (!step?.parts || this.#request.mirrors?.(note, step) !== true) continue;
-      everywhere.add(writeNumber(event));
-      this.#omit(undo, { omit: "void" });
-    }
-  }
-
-  /** An undo and its step are void in all their groups, which adds them to `everywhere`, or only here if one has no other group. */
-  #pairs(all: readonly RunEvent[], everywhere: Set<number>): Map<RunEvent, Dot | undefined> {
-    const [request, rebaser] = [this.#request, this.#rebaser];
-    const keysOf = (event: RunEvent): string[] => rebaser?.keysOf?.(event.delta, event) ?? [];
-    const isOmitted = (event: Dot): boolean =>
-      request.refusalOf?.(event) !== undefined || this.#noteOf(event)?.omit !== undefined;
-    const mayOmit = (event: RunEvent): boolean =>
-      !this.#find(event) && request.isUnsent(event) && !request.isExcluded(event);
-    const isDoubtful = (event: RunEvent): boolean =>
-      // A tab, which gives no `mirrors`, lacks the events that its leader has omitted.
-      !request.mirrors ||
-      this.lacksEarlier ||
-      isOmitted(event) ||
-      (!this.#find(event) && (!mayOmit(event) || this.#wasOmitted(event)));
-    let affected: Set<RunEvent> | undefined;
-    return undonePairs<RunEvent>(all, {
-      keysOf,
-      mayPair: (event) => {
-        const note = this.#noteOf(event) as WriteNote;
-        const { undoes = [] } = note;
-        // These undos are exact anyway.
-        const isRedo = undoes.some((undone) => this.#noteOf(undone)?.undoes);
-        if (!isRedo && undoes.length === 1 && rebaser?.onlyAdds?.(event.delta, event)) return false;
-        // A refusal between the two would give the undo another actor, which cannot hide an entry of a log.
-        const isSafe =
-          undoes.every((undone) => writeNumber(undone) + 1 === writeNumber(event)) ||
-          rebaser?.isRepeatable(event.delta, event);
-        if (isSafe && !(affected ??= affectedBy(all, isDoubtful, keysOf)).has(event)) return false;
-        const step = note.parts && undoes.find((undone) => this.#noteOf(undone)?.parts);
-        if (step === undefined) return true;
-        if (request.mirrors?.(note, this.#noteOf(step) as WriteNote) !== true) return false;
-        everywhere.add(writeNumber(event)).add(writeNumber(step));
-        return true;
-      },
-      undoes: (event) => this.#noteOf(event)?.undoes,
-      isOmitted,
-      mayOmit,
-    });
-  }
-
   /**
    * Undefined if an event lacks a write that it needs. An undo of several increments may lack some: its copy adds those first, so
    * that it takes back only the others. Returns them.
@@ -501,11 +503,13 @@ export class Rebase {
     return found.length === open.length ? found : undefined;
   }
 
-  #omit(event: RunEvent, note: WriteNote): void {
+  #omit(event: RunEvent, note: WriteNote): Omitted {
     const time = this.#timeOf(event);
     this.#refusedTimes.add(time);
     const keys = note.omit === "void" ? (this.#rebaser?.keysOf?.(event.delta, event) ?? []) : undefined;
-    this.omitted.push({ event, note: { ...note, time, keys } });
+    const omitted = { event, note: { ...note, time, keys } };
+    this.omitted.push(omitted);
+    return omitted;
   }
 
   #timeOf(event: RunEvent): HybridTime {
@@ -526,7 +530,7 @@ export class Rebase {
     return true;
   }
 
-  #rewrite(event: RunEvent, context: RebaseContext<unknown>, refunded: readonly Omitted[]): boolean {
+  #rewrite(event: RunEvent, context: Context, refunded: readonly Omitted[]): boolean {
     const rebaser = this.#rebaser;
     if (rebaser === undefined || !(this.#request.isUnsent(event) || rebaser.isRepeatable(event.delta, event)))
       return false;
