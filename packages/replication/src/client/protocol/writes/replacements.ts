@@ -2,21 +2,18 @@
 import { type Dot, VersionVector, actorNode, unixMs } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../../../core/directory/group.ts";
-import { eventsOfAll } from "../../../core/events/run-parts.ts";
-import type { Omitted, Rebase } from "../../rebase/rebase.ts";
+import type { Omitted } from "../../rebase/rebase.ts";
 import { DEPENDS, type StoredWrite, setAsideWrite } from "../../rebase/set-aside-writes.ts";
-import { HeldWrites, holdsNumber, writeNumber } from "../../write-ids.ts";
-import type { GroupRef, State } from "../../../core/wire/messages.ts";
+import { holdsNumber, writeNumber } from "../../write-ids.ts";
 import type { OwnLevels } from "../../../core/own-levels.ts";
 import type { AwaitedWrites } from "./awaited-writes.ts";
 import { setAsideDeleted } from "../../rebase/deleted-writes.ts";
 import { fitsMessage } from "../../rebase/message-sizes.ts";
-import { asProvisional } from "../../rebase/provisional-engine.ts";
 import type { ProvisionalWrites } from "../../rebase/provisional-writes.ts";
 import { type DeletedState, NO_EVENT, type Part, type WriteNote } from "../../rebase/write-note.ts";
 import type { ClientCore } from "../client-core.ts";
-import type { Plan } from "./group-writes.ts";
 import type { OwnEpochs } from "./own-epochs.ts";
+import { type Replacing, type Ruling, type Situation, rule, unconfirmed } from "./replacement-rules.ts";
 
 const REASONS_MAX = 20;
 
@@ -31,18 +28,6 @@ export interface ReplacementsEnvironment {
   omits(group: Group): void;
 }
 
-export interface Replacing {
-  readonly ref: GroupRef;
-  readonly state: State | undefined;
-  /** Without one, all unconfirmed writes are set aside. */
-  readonly rebase: Rebase | undefined;
-  readonly plan: Plan | undefined;
-  readonly owes: boolean;
-  readonly isLacking: boolean;
-  /** Why a deletion or a write is rolled back, if the server has not refused it. */
-  readonly cause: string | undefined;
-}
-
 export class Replacements {
   readonly #core: ClientCore;
   readonly #environment: ReplacementsEnvironment;
@@ -53,56 +38,82 @@ export class Replacements {
   }
 
   /** Calls back once the new state is on stable storage. */
-  replace(group: Group, { ref, state, rebase, plan, owes, isLacking, cause }: Replacing, then: () => void): void {
+  replace(group: Group, replacing: Replacing, then: () => void): void {
     const { provisional, levels, awaited } = this.#environment;
-    const { key, id, engine } = group;
-    // A restored state of a later epoch may have unconfirmed writes, too.
-    const theirs = state && state.group.epoch >= group.epoch ? state.vector : new VersionVector();
-    const level = levels.get(key);
-    // The server may have only the first events of a run.
-    if (level === "none" && plan?.fence?.epoch === group.epoch && !state) theirs.merge(plan.fence.vector);
-    const omitted = rebase?.omitted ?? unconfirmed(group, theirs, plan);
-    const dropped = omitted.filter(({ note }) => note.omit === "aside");
-    const isRefused = rebase || engine?.ownRuns().length ? dropped.length > 0 : owes;
-    const hasMore = isLacking || (ref.epoch <= group.epoch && !theirs.includes(group.vector));
-    const movesAside = rebase === undefined ? dropped.length > 0 || hasMore : !rebase.isComplete;
-    const isConflict = ref.epoch === group.epoch && ref.type !== group.typeName;
-    const obstacle =
-      cause ?? (isConflict ? `the group is of type ${ref.type} there` : `the access level is "${level}"`);
+    const { ref, state, rebase } = replacing;
+    const situation: Situation = {
+      ...replacing,
+      group,
+      level: levels.get(group.key),
+      isAltered: levels.entries.get(group.key)?.isAltered === true,
+      isForeign: (event) => this.#environment.isForeign(group, event),
+    };
+    const ruling = rule(situation);
+    const { omitted, dropped, movesAside, keepsEdits } = ruling;
+
+    const writes = this.#list(situation, ruling);
+    this.#noteOutcomes(situation, ruling);
+    writes.push(...this.#failedWith(group, dropped, omitted));
+    this.#rollBackDeletion(situation);
+    if (rebase !== undefined) this.#chainDifference(group, rebase.difference);
+
+    const former = { epoch: group.epoch, vector: group.vector, kept: ruling.theirs };
+    levels.setAltered(group.key, false);
+    const replacement = { state, rebase, movesAside, writes, keepsEdits, tellsWatchers: situation.level !== "none" };
+    provisional.replace(group, { ...ref, epoch: Math.max(1, ref.epoch) }, replacement, then);
+
+    awaited.replaced(group, former, movesAside, dropped.find(({ note }) => note.reason)?.note.reason);
+    if (ruling.isRefused) this.#reportRefusal(situation, ruling, writes);
+    else if (movesAside) this.#reportKept(group.id);
+  }
+
+  /** The dropped writes as `node.superseded()` lists them, each with the most specific reason that is known. */
+  #list({ group, rebase, plan }: Situation, { dropped, obstacle }: Ruling): StoredWrite[] {
+    const { engine } = group;
+    if (engine === undefined) return [];
     const reasonOf = ({ event, note }: Omitted): string =>
       note.reason ?? (rebase === undefined ? (plan?.refusal?.reason ?? obstacle) : this.#causeOf(group, event));
-    const writes = engine && dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
-    const isOwn = !dropped.some(({ event }) => this.#environment.isForeign(group, event));
-    const holds = level === "read" ? isOwn : !movesAside && levels.entries.get(key)?.isAltered === true;
-    // A document that holds its edits sends them once the user may write again.
-    const isFinal = engine?.isDocument ? !isOwn || !(rebase || holds) : !rebase;
+    return dropped.map((each) => setAsideWrite(engine.type, each.event, reasonOf(each)));
+  }
+
+  /** Promises, tabs and later rebases learn from the notes what has become of each write. */
+  #noteOutcomes({ group, rebase, level }: Situation, { omitted, isFinal }: Ruling): void {
     // Without a rebase the whole copy is given up, and promises reject with `FORBIDDEN`.
     for (const { event, note } of omitted) this.#note(group, event, note, { isFinal, reason: rebase && note.reason });
     if (level === "none") this.noteConfirmed(group, omitted);
     for (const { event, note } of rebase?.notes ?? []) this.#core.notes.add(group, event, note);
-    writes?.push(...this.#failedWith(group, dropped, omitted));
-    if ((owes && !rebase) || this.#environment.isGuest(group))
-      this.rollBack(
-        group,
-        ref.epoch || (this.#environment.epochs.tombstones.get(key) ?? group.epoch),
-        state?.vector ?? plan?.fence?.vector,
-      );
-    // Writes share the outcome of the last part, so a further rebase must not keep that without the others.
-    const parts = rebase?.difference ?? [];
+  }
+
+  /**
+   * An unconfirmed deletion is given up with the copy.
+   *
+   * Example: a user writes a row offline, and deletes the group. The server refuses the deletion, so the row is listed as set aside.
+   */
+  #rollBackDeletion({ group, ref, state, rebase, plan, owes }: Situation): void {
+    const isGivenUp = owes && rebase === undefined;
+    if (!isGivenUp && !this.#environment.isGuest(group)) return;
+    const epoch = ref.epoch || (this.#environment.epochs.tombstones.get(group.key) ?? group.epoch);
+    this.rollBack(group, epoch, state?.vector ?? plan?.fence?.vector);
+  }
+
+  /**
+   * The edits of a document share the outcome of the last part of their difference, so each part needs the one before it.
+   *
+   * Example: the server refuses the first of two parts. If a further rebase kept the second, all edits would pass for saved.
+   */
+  #chainDifference(group: Group, parts: readonly Dot[]): void {
     for (const [index, part] of parts.slice(1).entries())
       this.#core.notes.add(group, part, { needs: [parts[index] as Dot] });
-    const former = { epoch: group.epoch, vector: group.vector, kept: theirs };
-    // A tab may hear of a rebase only after the user has lost write access, so it decides by its level then.
-    const keepsEdits = holds || (rebase && isOwn && asProvisional(engine)?.keepsEdits !== false ? undefined : false);
-    levels.setAltered(key, false);
-    const replacement = { state, rebase, movesAside, writes, keepsEdits, tellsWatchers: level !== "none" };
-    provisional.replace(group, { ...ref, epoch: Math.max(1, ref.epoch) }, replacement, then);
-    awaited.replaced(group, former, movesAside, dropped.find(({ note }) => note.reason)?.note.reason);
-    if (movesAside && !isRefused) this.#reportKept(id);
-    if (!isRefused) return;
+  }
+
+  #reportRefusal(
+    { group: { id }, plan }: Situation,
+    { dropped, obstacle }: Ruling,
+    writes: readonly StoredWrite[],
+  ): void {
     const what =
-      dropped.length > 0 ? `${writes?.length} of this client's writes, which node.superseded() lists` : "its deletion";
-    const reason = plan?.refusal?.reason ?? writes?.[0]?.reason ?? obstacle;
+      dropped.length > 0 ? `${writes.length} of this client's writes, which node.superseded() lists` : "its deletion";
+    const reason = plan?.refusal?.reason ?? writes[0]?.reason ?? obstacle;
     const reasons = [...new Set([...(plan?.invalid.values() ?? []), reason])].slice(-REASONS_MAX);
     const message = `group ${formatGroupId(id)}: the server has not accepted ${what} (${reasons.join("; ")})`;
     this.#core.notice("WRITE_REFUSED", message, { group: id, reason, reasons });
@@ -203,19 +214,4 @@ export class Replacements {
       this.#environment.omits(other);
     }
   }
-}
-
-/** The unconfirmed writes that the server does not hold. */
-function unconfirmed({ engine }: Group, theirs: VersionVector, plan?: Plan): Omitted[] {
-  const held = new HeldWrites(theirs);
-  return eventsOfAll(engine?.ownRuns() ?? [])
-    .filter((event) => held.find(event) === undefined)
-    .map((event) => ({
-      event,
-      note: {
-        omit: "aside",
-        reason: plan?.invalid.get(event.actor + event.seq),
-        time: event.time,
-      },
-    }));
 }
