@@ -14,10 +14,23 @@ import type { ClientCore } from "../client-core.ts";
 
 /** For so many comparison intervals, five minutes by default, a transaction waits for a group that the server does not take. */
 const OBSTACLE_INTERVALS = 60;
-const GONE = "a group of its transaction was deleted or restored";
+const GONE: WriteNote = { omit: "aside", reason: "a group of its transaction was deleted or restored" };
 
 /** The runs of one message, in order, and their groups. */
 export type Bundle = Map<Run, Group>;
+
+/** Why a run cannot go now: it must wait, or it is omitted with this note. */
+type Hindrance = "wait" | WriteNote;
+
+/** The search for the unconfirmed parts of one run's transaction. */
+interface Search {
+  readonly owner: Group;
+  readonly run: Run;
+  /** Receives the parts that the server lacks. */
+  readonly open: Bundle;
+  /** Receives the groups whose deletions go with them. */
+  readonly deleted: Set<Group>;
+}
 
 export interface BundlesEnvironment {
   readonly heartbeatMs: number;
@@ -208,59 +221,90 @@ export class Bundles {
 
   /** The parts of a run's transaction that the server lacks. Undefined if that is not known yet, or if the run is now omitted. */
   #unconfirmed(server: Peer, owner: Group, run: Run, deleted: Set<Group>, seen: Set<unknown>): Bundle | undefined {
-    const { notes, groups } = this.#core;
-    const { heartbeatMs, syncIntervalMs } = this.#environment;
-    const omit = (note: WriteNote): undefined => {
-      notes.add(owner, firstOf(run), note);
-      this.#environment.blocked(server, owner);
-    };
-    const open: Bundle = new Map();
-    const wasLost = this.noteOf(owner, run)?.wasLost;
+    const search: Search = { owner, run, open: new Map(), deleted };
     const parts = [...this.#partsOf(owner, run)];
-    for (const each of parts) {
-      const [key, epoch, number] = each;
-      const [group, note] = [groups.get(key), notes.ofPart(each)];
-      // The deletion was rolled back, or overridden by a restore. A guest's has ended only its own group, so that does not matter.
-      const isBack = number === NO_EVENT && group && (group.epoch < epoch || spansRestore(epoch, group.epoch));
-      if (isBack && !this.#core.unseen.isGuest?.(owner)) return omit({ omit: "aside", reason: GONE });
-      // The server may refuse the deletion of the part's group.
-      const isDeleting = note?.isNeedless && !note.omit && group && this.#environment.owesEpoch(group);
-      if (isDeleting && !deleted.has(group)) {
-        if (this.#takesAlong(group)) deleted.add(group);
-        else if (!this.#hasWaited(run, OBSTACLE_INTERVALS * syncIntervalMs, this.#deletingSince)) return undefined;
-        // The deletion may yet be rolled back, and only a part of the transaction would then count.
-        else return omit({ omit: "aside", reason: GONE });
+    for (const part of parts) {
+      let hindrance = this.#checkDeletion(search, part);
+      if (hindrance === undefined) {
+        parts.push(...this.#tiedTo(part, deleted, seen));
+        hindrance = this.#findPart(search, part);
       }
-      // If the deletion is rolled back, no move out of the group can count. If not, one may still depend on another.
-      if ((note?.isTied || deleted.has(group as Group)) && !seen.has(key)) {
-        seen.add(key);
-        parts.push(...this.#tiesOf({ key }).flatMap((tie) => notes.partsOf(tie)));
+      if (hindrance === undefined) continue;
+      if (hindrance !== "wait") {
+        this.#core.notes.add(owner, firstOf(run), hindrance);
+        this.#environment.blocked(server, owner);
       }
-      if (note?.isNeedless || this.#unselected.has(key)) continue;
-      if (note?.omit !== undefined) return omit({ omit: note.omit, reason: note.reason });
-      if (group?.hasJournalTail && group.phase !== "failed") {
-        this.#core.load(group, () => this.#environment.resume(owner));
-        return undefined;
-      }
-      // The epoch does not matter: a new device's first writes pass into the server's epoch, and a restored state may have the part.
-      const runs = group?.engine?.ownRuns() ?? [];
-      const part = runs.find((each) => hasNumber(each, number));
-      if (group !== undefined && part !== undefined) {
-        const reason = this.#obstacles.get(key);
-        if (reason !== undefined && this.#hasWaited(runs[0] ?? part, OBSTACLE_INTERVALS * syncIntervalMs))
-          return omit({ omit: "aside", reason });
-        open.set(part, group);
-        continue;
-      }
-      // A server that has lost one part may have lost the others, although it has confirmed them.
-      const held = wasLost ? this.#environment.served(key) : (group?.vector ?? []);
-      if (held === undefined) return undefined;
-      if (holdsNumber(held, number)) continue;
-      // A new leader takes the groups of a tab one by one.
-      if (!this.#hasWaited(run, heartbeatMs)) return undefined;
-      return omit({ omit: "aside", reason: GONE });
+      return undefined;
     }
-    return open;
+    return search.open;
+  }
+
+  /**
+   * The deletion of a part's group stands for that part, so it goes with the others.
+   *
+   * Example: a user moves a row from A to B, and deletes A. If the server took only the insertion, the row would be in both.
+   */
+  #checkDeletion({ owner, run, deleted }: Search, part: Part): Hindrance | undefined {
+    const [key, epoch, number] = part;
+    const group = this.#core.groups.get(key);
+    if (group === undefined) return undefined;
+    // The deletion was rolled back, or overridden by a restore. A guest's has ended only its own group, so that does not matter.
+    const isBack = number === NO_EVENT && (group.epoch < epoch || spansRestore(epoch, group.epoch));
+    if (isBack && !this.#core.unseen.isGuest?.(owner)) return GONE;
+    const note = this.#core.notes.ofPart(part);
+    const isDeleting = note?.isNeedless && !note.omit && this.#environment.owesEpoch(group);
+    if (!isDeleting || deleted.has(group)) return undefined;
+    if (this.#takesAlong(group)) return void deleted.add(group);
+    const patienceMs = OBSTACLE_INTERVALS * this.#environment.syncIntervalMs;
+    // The deletion may yet be rolled back, and only a part of the transaction would then count.
+    return this.#hasWaited(run, patienceMs, this.#deletingSince) ? GONE : "wait";
+  }
+
+  /** If the deletion of a part's group is rolled back, no move out of the group can count. If not, one may still depend on another. */
+  #tiedTo(part: Part, deleted: ReadonlySet<Group>, seen: Set<unknown>): Part[] {
+    const { notes, groups } = this.#core;
+    const [key] = part;
+    const isTied = notes.ofPart(part)?.isTied || deleted.has(groups.get(key) as Group);
+    if (!isTied || seen.has(key)) return [];
+    seen.add(key);
+    return this.#tiesOf({ key }).flatMap((tie) => notes.partsOf(tie));
+  }
+
+  /** Adds a part to the search if it is among the unconfirmed runs of its group. */
+  #findPart(search: Search, part: Part): Hindrance | undefined {
+    const [key, , number] = part;
+    const note = this.#core.notes.ofPart(part);
+    if (note?.isNeedless || this.#unselected.has(key)) return undefined;
+    if (note?.omit !== undefined) return { omit: note.omit, reason: note.reason };
+    const group = this.#core.groups.get(key);
+    if (group?.hasJournalTail && group.phase !== "failed") {
+      this.#core.load(group, () => this.#environment.resume(search.owner));
+      return "wait";
+    }
+    // The epoch does not matter: a new device's first writes pass into the server's epoch, and a restored state may have the part.
+    const runs = group?.engine?.ownRuns() ?? [];
+    const found = runs.find((each) => hasNumber(each, number));
+    if (group === undefined || found === undefined) return this.#checkConfirmed(search, part);
+    const reason = this.#obstacles.get(key);
+    const patienceMs = OBSTACLE_INTERVALS * this.#environment.syncIntervalMs;
+    if (reason !== undefined && this.#hasWaited(runs[0] ?? found, patienceMs)) return { omit: "aside", reason };
+    search.open.set(found, group);
+    return undefined;
+  }
+
+  /**
+   * A part that is not unconfirmed must be at the server.
+   *
+   * Example: a user moves a row from A to B offline, and another deletes B. The insertion is gone, so the removal must not count.
+   */
+  #checkConfirmed({ owner, run }: Search, [key, , number]: Part): Hindrance | undefined {
+    const wasLost = this.noteOf(owner, run)?.wasLost;
+    // A server that has lost one part may have lost the others, although it has confirmed them.
+    const held = wasLost ? this.#environment.served(key) : (this.#core.groups.get(key)?.vector ?? []);
+    if (held === undefined) return "wait";
+    if (holdsNumber(held, number)) return undefined;
+    // A new leader takes the groups of a tab one by one.
+    return this.#hasWaited(run, this.#environment.heartbeatMs) ? GONE : "wait";
   }
 
   #hasWaited(waiter: object, ms: number, starts = this.#waitingSince): boolean {
