@@ -13,6 +13,7 @@ const bugsIn =
     ...detector,
   });
 const tab = bugsIn("tab", "tabs/group-copy");
+const reset = bugsIn("tab", "tabs/reset");
 const rebase = bugsIn("rebase", "client/rebase/rebase");
 const replacement = bugsIn("replacement", "client/protocol/writes/replacements");
 const bundle = bugsIn("bundle", "client/protocol/writes/bundles");
@@ -24,46 +25,46 @@ const byTest = (file: string, name: string): Detector => ({
 const BY_FLEET: Detector = { isOfFleet: true };
 
 export const RECOVERY_BUGS: readonly PlantedBug[] = [
-  tab(
+  reset(
     "the leader's omission does not replace a tab's own note",
     "if (note.time || !",
     "if (!",
     byTest("tab-races.deep", "badOther badPair | retitle add"),
   ),
-  tab(
+  reset(
     "writes that the leader has listed for an ended epoch are listed again",
-    "held.merge(new VersionVector(listed));",
+    "taken.merge(new VersionVector(listed));",
     ";",
     byTest("tab-races.deep", "a new leader does not leave writes open whose group was deleted: missed"),
   ),
-  tab(
+  reset(
     "the rebase does not see what the leader has judged",
     "seen.set(writeNumber(event), event);",
     ";",
     byTest("tab-races.deep", "badAdd | add undo"),
   ),
-  tab(
+  reset(
     "writes are rebased after a final refusal",
-    "isBarred ? undefined :",
-    "false ? undefined :",
+    "this.#barsRebase(each, seen)",
+    "false",
     byTest("tab-races.deep", "a tab that has missed the level read keeps what was forbidden from the server"),
   ),
-  tab(
+  reset(
     "a client's write that no leader has taken is not set aside",
-    "untaken.length > 0",
+    "this.givenUp.length > 0",
     "false",
     byTest("tab-races.deep", "a tab's write that crosses the deletion of its group is refused and listed"),
   ),
-  tab(
+  reset(
     "a member's unstored write is not set aside",
-    "hasUnstored && !isKept",
-    "false",
+    "return hasUnstored;",
+    "return false;",
     byTest("replaced-states", "a member's tab sets a write aside that crosses the deletion of its group"),
   ),
-  tab(
+  reset(
     "the omissions of a tab's own rebase are not noted",
-    "[...rebase.omitted, ...rebase.notes]",
-    "rebase.notes",
+    "[...this.rebase.omitted, ...this.rebase.notes]",
+    "this.rebase.notes",
     byTest("tab-races.deep", "badOther | step undo"),
   ),
   tab(
@@ -89,19 +90,19 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
   ),
   tab(
     "the promise of a write that is given up stays open",
-    "rebase ? [] : untaken",
-    "[]",
+    "isGivenUp ||",
+    "",
     byTest("tab-races.deep", "a tab's write that crosses the deletion of its group is refused and listed"),
   ),
   rebase(
     "a write that depends on an omitted one is copied",
-    "omissions?.bars(event, note) ||",
-    "(omissions?.bars(event, note) && false) ||",
+    "context.omissions?.bars(event, note) ||",
+    "(context.omissions?.bars(event, note) && false) ||",
     byTest("refused-moves", "sets [ 'q2>p2', 'p2>q2' ] aside after the refused [ 'p1>q2' ]"),
   ),
   rebase(
     "an oversized value takes the text around it along",
-    "&& request.isTooLarge?.(event) !== true",
+    "&& this.#request.isTooLarge?.(event) !== true",
     "",
     byTest(
       "documents.deep",
@@ -116,13 +117,13 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
   ),
   rebase(
     "a tab does not list a redo that fails with its write",
-    "!(request.seen && shares && this.#isAside(shares))",
-    "true",
+    "failsInTab ?",
+    "false ?",
     byTest("tab-races.deep", "bad | undo redo"),
   ),
   rebase(
     "an undo puts a refused value back",
-    "this.#restoredBy(event).some((each) => this.#isAside(each))",
+    "this.#restoresSetAside(event)",
     "false",
     byTest(
       "replaced-states",
@@ -131,7 +132,7 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
   ),
   rebase(
     "an outdated write is kept as it is",
-    "!outdated?.size &&",
+    "!context.outdated?.size &&",
     "",
     byTest("late-authors.deep", "'ewFlag' has its former value after 'bob ann cat' have returned; encrypted: false"),
   ),
@@ -167,7 +168,7 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
   ),
   replacement(
     "a refused deletion is not rolled back in the notes",
-    "(owes && !rebase)",
+    "owes && rebase === undefined",
     "false",
     byTest("refused-deletions", "a move that has arrived before a refused deletion is acknowledged"),
   ),
@@ -191,8 +192,8 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
   ),
   bundle(
     "a part does not wait for the deletion of another part's group",
-    "if (isDeleting &&",
-    "if (false &&",
+    "if (!isDeleting ||",
+    "if (true ||",
     byTest("refused-deletions", "a transaction does not count in part if the server takes long to refuse the deletion"),
   ),
   rollback(

@@ -4,22 +4,18 @@ import { formatGroupId } from "@coppice/storage";
 import { asProvisional } from "../client/rebase/provisional-engine.ts";
 import type { ProvisionalWrites } from "../client/rebase/provisional-writes.ts";
 import type { Group } from "../core/directory/group.ts";
-import { type RunEvent, eventsOfAll } from "../core/events/run-parts.ts";
 import { Run } from "../core/events/run.ts";
 import { chainRuns } from "../core/events/upcoming.ts";
 import type { StateTransfer } from "../core/group/changes.ts";
-import type { Rebase } from "../client/rebase/rebase.ts";
-import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
-import { DEPENDS, setAsideWrite } from "../client/rebase/set-aside-writes.ts";
-import { HeldWrites, holdsNumber, writeNumber } from "../client/write-ids.ts";
+import { HeldWrites, writeNumber } from "../client/write-ids.ts";
 import { type Outcome, deletedIn } from "../client/rebase/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
 import { Watchers } from "../watchers.ts";
 import type { PeerId } from "../transport.ts";
 import type { HolderLink } from "./holder-link.ts";
-import { type Copy, type Update, unpack } from "./messages.ts";
-import { renamed } from "./released-renames.ts";
+import type { Copy, Update } from "./messages.ts";
+import { type FormerCopy, Reset } from "./reset.ts";
 
 /** What a copy needs of its `TabDriver`. */
 type CopyDriver = Driver & { readonly provisional: ProvisionalWrites; resets: number; renewals: number };
@@ -169,55 +165,21 @@ export class GroupCopy {
     if (unconfirmed) this.#unconfirmed = [...decodeAll(unconfirmed), ...this.outbox];
   }
 
+  /** Takes the holder's state in place of this copy. `Reset` decides about the writes that the holder has not stored. */
   #reset(update: Update, state: StateTransfer | undefined): void {
     const { group } = this;
-    const { levels } = this.#driver.core;
-    const { notes, isJudged } = this.#driver.provisional;
-    const { engine, epoch } = group;
+    const { epoch } = group;
+    const { core, provisional } = this.#driver;
     this.#driver.resets++;
-    const own = engine?.issued;
-    const told = update.rebase?.notes;
-    const omitted = told?.filter(([number, { time }]) => time && !notes.in(group).get(number)?.time);
-    for (const [number, note] of told ?? [])
-      if (note.time || !notes.in(group).has(number)) notes.set(group, number, note);
-    const isKept = own !== undefined && update.epoch === group.epoch && (state?.vector.get(own.actor) ?? 0) >= own.seq;
-    const hasUnstored = this.#hasUnstoredRuns;
-    const unstored = this.unstoredRuns();
-    engine?.takeFresh();
-    const held = new VersionVector(update.rebase?.held ?? update.rebase?.vector ?? []);
-    if (epoch !== update.epoch) for (const [, { listed = [] }] of told ?? []) held.merge(new VersionVector(listed));
-    const [taken, inState] = [new HeldWrites(held), new HeldWrites(update.vector)];
-    // An emptied state lacks the writes that were confirmed, and they must not be made again.
-    const isConfirmed = (event: Dot): boolean =>
-      update.rebase?.held !== undefined && !!taken.find(event) && !notes.outcomeOf(group, event, inState);
-    const runs = unstored.filter(({ actor, firstSeq }) => !isConfirmed({ actor, seq: firstSeq }));
-    const seen = new Map<number, RunEvent>();
-    for (const event of eventsOfAll(this.#unconfirmed))
-      if (group.vector.covers(event.actor, event.seq) && notes.outcomeOf(group, event, inState))
-        seen.set(writeNumber(event), event);
-    // Without the event of a write that is set aside, a rebase could not keep its values out.
-    const isBarred = omitted?.some(
-      ([number, { omit, isFinal }]) =>
-        omit === "aside" &&
-        (isFinal || !(engine?.isDocument || seen.has(number))) &&
-        holdsNumber(group.vector, number) &&
-        !holdsNumber(update.vector, number),
-    );
-    const rebase = isBarred ? undefined : this.#rebase(update, state, runs, [...seen.values()]);
-    const untaken = eventsOfAll(runs).filter((event) => !notes.outcomeOf(group, event, taken));
-    const movesAside = rebase ? rebase.dropped > 0 : isJudged && told ? untaken.length > 0 : hasUnstored && !isKept;
-    const cause = rebase ? DEPENDS : "its group was deleted or replaced, or the user may not write to it";
-    const aside = rebase?.aside.map(({ event }) => event) ?? untaken;
-    const writes = engine && aside.map((event) => setAsideWrite(engine.type, event, cause));
-    for (const { event, note } of isJudged && rebase ? [...rebase.omitted, ...rebase.notes] : [])
-      notes.add(group, event, note);
-    this.outbox = [];
+    const reset = new Reset(provisional, this.#giveUp(), update, state);
+    const { rebase, movesAside, writes } = reset;
     this.#rebased = new Set(rebase?.runs.map(({ actor, lastSeq }) => actor + lastSeq));
-    if (update.epoch !== group.epoch) this.#ownPresence.clear();
+    if (update.epoch !== epoch) this.#ownPresence.clear();
+
     const keepsEdits = this.#mustBeReset() || (update.rebase?.keepsEdits ?? update.level === "read");
-    levels.setAltered(group.key, false);
+    core.levels.setAltered(group.key, false);
     if (movesAside) void this.#awaitState();
-    this.#driver.provisional.replace(group, update, {
+    provisional.replace(group, update, {
       serial: update.rebase?.serial,
       state,
       rebase,
@@ -226,16 +188,33 @@ export class GroupCopy {
       keepsEdits,
       tellsWatchers: update.level !== "none",
     });
-    held.merge(group.vector);
-    if (isJudged && told) this.#settle(update, epoch, held, rebase ? [] : untaken);
+
+    if (reset.knowsOutcomes) this.#settle(update, epoch, reset);
     if (!movesAside) return;
     const message = `group ${formatGroupId(group.id)} was deleted or replaced while this tab wrote to it; that state is in node.superseded()`;
     this.#driver.notice("MOVED_ASIDE", message, { group: group.id });
   }
 
-  /** Settles the promises that the holder cannot, after a reset from `epoch`. */
-  #settle(update: Update, epoch: number, held: VersionVector, givenUp: readonly Dot[]): void {
+  /** Takes all own runs off their way to the holder, which accepts none from before a reset. */
+  #giveUp(): FormerCopy {
     const { group } = this;
+    const former = {
+      group,
+      lastWrite: group.engine?.issued,
+      hasUnstored: this.#hasUnstoredRuns,
+      unstored: this.unstoredRuns(),
+      unconfirmed: this.#unconfirmed,
+      atHolder: this.#held,
+    };
+    group.engine?.takeFresh();
+    this.outbox = [];
+    return former;
+  }
+
+  /** Settles the promises that the holder cannot, after a reset from `epoch`. */
+  #settle(update: Update, epoch: number, { taken: held, givenUp }: Reset): void {
+    const { group } = this;
+    held.merge(group.vector);
     const told = new Map(update.rebase?.notes);
     const { notes } = this.#driver.provisional;
     for (const [settle, event] of this.awaited) {
@@ -263,39 +242,6 @@ export class GroupCopy {
     await this.#driver.committed();
     this.#unstoredStates--;
     this.#driver.tellTick();
-  }
-
-  /** Rebases the writes that no holder has stored; undefined if there are none, or if they cannot count. */
-  #rebase(
-    { epoch, type, level, rebase }: Update,
-    base: StateTransfer | undefined,
-    runs: readonly Run[],
-    seen: readonly RunEvent[],
-  ): Rebase | undefined {
-    const engine = asProvisional(this.group.engine);
-    if (engine === undefined || (engine.epoch !== epoch && !this.#keepsFirstWrites(epoch, base))) return undefined;
-    if (engine.typeName !== type || level === "read" || level === "none") return undefined;
-    if (runs.length === 0) return undefined;
-    const taken = rebase === undefined ? engine.vector : unpack(rebase).vector;
-    return engine.rebase({
-      base,
-      runs,
-      isUnsent: ({ actor, seq }) => rebase?.isSole || !taken.covers(actor, seq),
-      seen: rebase?.notes && !engine.isDocument ? seen : undefined,
-      mayWrite: true,
-      isExcluded: () => false,
-      notes: this.#driver.provisional.notes.in(this.group),
-      renamed: (event, isCopy) => renamed(rebase?.notes === undefined ? (rebase?.renames ?? []) : [], event, isCopy),
-      shift: rebase?.shift,
-    });
-  }
-
-  /** Whether the holder has taken the first writes of this device into a later epoch; see `first-writes.ts`. */
-  #keepsFirstWrites(epoch: number, base: StateTransfer | undefined): boolean {
-    const held = this.#held;
-    if (this.group.epoch !== 1 || held === undefined || base?.vector.includes(held) !== true) return false;
-    // A re-created group has events of the former epoch only if a new member has brought them.
-    return isRestoredEpoch(epoch) || (held.size > 0 && !this.#driver.provisional.isJudged);
   }
 
   /** Takes the runs that this tab has made from those of a commit. */
