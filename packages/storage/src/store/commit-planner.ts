@@ -149,9 +149,17 @@ export class CommitPlanner {
     }
     const log = journalLog(key, epoch);
     const entry = this.#engine.backend.keepsArrivalTimes ? record : { ...record, arrivedAt: undefined };
+    this.#dropStaleEnd(key, state);
     this.ops.push({ op: "append", log, seq: state.nextSeq, value: encodeEntry(entry, log, state.nextSeq) });
     if (!hasJournalTail(state)) this.tails++;
     appendTo(state, position, count);
+  }
+
+  /** No end can be valid while the journal has nothing behind the snapshot, so that case needs no read. */
+  #dropStaleEnd(key: string, state: WriteState): void {
+    if (!state.newest.isApart || (hasJournalTail(state) && state.hasStaleEnd !== true)) return;
+    this.ops.push({ op: "del", key: END_SPACE + key });
+    state.hasStaleEnd = false;
   }
 
   #snapshot(snapshot: PackedSnapshot): void {

@@ -104,7 +104,7 @@ export async function readGroup(
     : { newest: top, body: undefined, other: records[1] };
   const state = stateOf(newest, other?.bytes);
   const entries = await readJournal(engine, key, newest, state, findings, options.signal);
-  const journalEnd = newest.isApart ? await readEnd(engine, newest, state, findings) : undefined;
+  const journalEnd = newest.isApart ? await readEnd(engine, newest, state) : undefined;
   if (damage.length === 0) return { record: newest, state, body, entries, journalEnd, damage, repairs };
   // A record rebuilt from what it describes lost nothing, and a tombstone has nothing to lose.
   const lost = newest.epoch % 2 === 1 && damage.some(({ action }) => action === "quarantined");
@@ -119,16 +119,11 @@ export async function readGroup(
   return { record, state, body, entries, damage, repairs };
 }
 
-/** The stored end of the journal. One that lies beyond the journal is removed: it would describe the records that come next. */
-async function readEnd(
-  engine: StoreEngine,
-  record: GroupRecord,
-  state: WriteState,
-  findings: Findings,
-): Promise<JournalEnd | undefined> {
+/** The stored end of the journal. One that lies beyond the journal is no damage, so the load needs no write to remove it. */
+async function readEnd(engine: StoreEngine, record: GroupRecord, state: WriteState): Promise<JournalEnd | undefined> {
   const stored = await readJournalEnd(engine, record);
   if (stored === undefined || stored.seq < state.nextSeq) return stored?.end;
-  findings.repairs.push({ op: "del", key: END_SPACE + record.key });
+  state.hasStaleEnd = true;
   return undefined;
 }
 

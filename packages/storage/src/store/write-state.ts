@@ -19,6 +19,8 @@ export interface WriteState {
   nextPosition: number;
   /** Positions of the records from `newest.seq` on. */
   tail: readonly number[];
+  /** The stored end lies beyond the journal, and would describe the records that come next; see `journal-end.ts`. */
+  hasStaleEnd?: boolean;
 }
 
 const NO_TAIL: readonly number[] = [];

@@ -64,17 +64,37 @@ describe("the end of a journal", () => {
     expect([journalEnd, found, nextPosition, damage]).toEqual([undefined, undefined, 2, []]);
   });
 
-  test.each(["missing", "damaged"])("does not describe the record that takes the place of a %s one", async (kind) => {
-    const { store: former, backend, disk } = await prepared();
+  /** A stored end follows `records` records behind the snapshot, of which the last is lost. */
+  async function shortened(records: number, isDamaged: boolean): Promise<SimulatedDisk> {
+    const { store, backend, disk } = await prepared();
+    if (records > 1) await store.commit({ records: [record("a", 2)], ends: [endAt(3)] });
     const [{ log, last } = { log: "", last: 0 }] = await collect(backend.listLogs());
     await backend.write([{ op: "truncate", log, from: last, upto: last + 1 }]);
-    if (kind === "damaged") await backend.write([{ op: "append", log, seq: last, value: new Uint8Array(9) }]);
-    await former.close();
-    const { store } = await open(disk);
-    expect((await store.load("a"))?.nextPosition).toBe(1);
-    await store.commit({ records: [{ ...record("a", 1), count: 5 }], repaired: ["a"] });
+    if (isDamaged) await backend.write([{ op: "append", log, seq: last, value: new Uint8Array(9) }]);
     await store.close();
-    expect(await listedEnd((await open(disk)).store)).toBeUndefined();
+    return disk;
+  }
+
+  const losses = [1, 2].flatMap((records) =>
+    [false, true].flatMap((isDamaged) => [false, true].map((isLoaded) => ({ records, isDamaged, isLoaded }))),
+  );
+  test.each(losses)(
+    "does not describe the successor of a lost record: %o",
+    async ({ records, isDamaged, isLoaded }) => {
+      const disk = await shortened(records, isDamaged);
+      const { store } = await open(disk);
+      if (isLoaded) await store.load("a");
+      await store.commit({ records: [{ ...record("a", records), count: 5 }], repaired: ["a"] });
+      await store.close();
+      expect(await listedEnd((await open(disk)).store)).toBeUndefined();
+    },
+  );
+
+  test("does not keep a shortened journal from loading while the disk refuses writes", async () => {
+    const { store, backend } = await open(await shortened(2, false));
+    backend.write = () => Promise.reject(new Error("the disk is full"));
+    const { nextPosition, journalEnd } = (await store.load("a")) ?? {};
+    expect([nextPosition, journalEnd]).toEqual([2, undefined]);
   });
 
   test("never outlives the records before it in a power cut", async () => {

@@ -14,7 +14,7 @@
  *
  * Released versions neither update nor remove this record. The seal ties it to one snapshot and the sequence number to one
  * length of the journal, so an outdated record is ignored, as a damaged one is. A journal that has lost records gives their
- * numbers to new ones, so `readGroup` removes an end that lies beyond the journal.
+ * numbers to new ones, so the next append removes an end that lies beyond the journal.
  */
 import { Reader, VersionVector, Writer } from "@coppice/crdt";
 import type { Op } from "../../backend.ts";
@@ -41,6 +41,7 @@ export async function putJournalEnd(engine: StoreEngine, { key, state, end }: Pa
   const bytes = await engine.get(recordKey(key, slotOf(generation)));
   const record = bytes && orDamaged(() => decodeRecord(bytes, key, slotOf(generation)));
   if (record?.generation !== generation || record.epoch !== end.epoch) return [];
+  state.hasStaleEnd &&= false;
   const writer = new Writer();
   writer.byte(VERSION);
   for (const number of [state.nextSeq - 1, end.position, end.journalBytes]) writer.uint(number);
