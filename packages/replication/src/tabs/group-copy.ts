@@ -173,6 +173,7 @@ export class GroupCopy {
     this.#driver.resets++;
     const reset = new Reset(provisional, this.#giveUp(), update, state);
     const { rebase, movesAside, writes } = reset;
+    this.outbox = [];
     this.#rebased = new Set(rebase?.runs.map(({ actor, lastSeq }) => actor + lastSeq));
     if (update.epoch !== epoch) this.#ownPresence.clear();
 
@@ -195,7 +196,7 @@ export class GroupCopy {
     this.#driver.notice("MOVED_ASIDE", message, { group: group.id });
   }
 
-  /** Takes all own runs off their way to the holder, which accepts none from before a reset. */
+  /** Describes this copy, and keeps its newest runs from the next commit: the holder accepts none from before a reset. */
   #giveUp(): FormerCopy {
     const { group } = this;
     const former = {
@@ -207,7 +208,6 @@ export class GroupCopy {
       atHolder: this.#held,
     };
     group.engine?.takeFresh();
-    this.outbox = [];
     return former;
   }
 
