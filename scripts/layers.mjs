@@ -50,11 +50,11 @@ export const LAYERS = {
     "core/own-levels.ts": ["core/levels.ts"],
     "core/core.ts core/core-options.ts core/member-protocol.ts": ["core"],
     // Nothing above this line may import anything below it: the core knows neither clients, nor serving, nor the rebase.
-    "access/permissions client/write-ids.ts": ["core"],
-    "client/rebase": ["client/write-ids.ts"],
+    "access/permissions client/common": ["core"],
+    "client/rebase": ["client/common"],
     // The two ends of a client's link. Neither imports the other.
     "client/protocol": ["client/rebase"],
-    serving: ["access/permissions", "client/write-ids.ts"],
+    serving: ["access/permissions", "client/common"],
     access: ["access/permissions"],
     replica: ["client/rebase"],
     node: ["access", "replica", "client/protocol"],

@@ -7,7 +7,7 @@ import type { LoginStatus } from "./protocol/own-credentials.ts";
 import type { ServerLink } from "./protocol/link.ts";
 import type { Group } from "../core/directory/group.ts";
 import { isRecounting } from "../core/group/actor-layout.ts";
-import { actorsWith } from "./write-ids.ts";
+import { actorsWith } from "./common/write-ids.ts";
 import { isRandomId, nodeDigits } from "../core/node-name.ts";
 import { RETAINED_INDEX } from "./protocol/writes/retained-runs.ts";
 import { ReplicationError } from "../error.ts";

@@ -6,7 +6,7 @@ import { RunBuilder } from "../core/events/run-builder.ts";
 import { groupHash } from "../core/group/digest.ts";
 import { nodeBytes } from "../core/node-name.ts";
 import type { Level, Message } from "../core/wire/messages.ts";
-import { encodeList } from "../core/wire/selection-list.ts";
+import { encodeList } from "./common/selection-list.ts";
 import type { NodeOptions } from "../node/node-options.ts";
 import type { Node } from "../member/node.ts";
 import { Ghost, Grove, gate, gossip, increments } from "../node/nodes.test-support.ts";

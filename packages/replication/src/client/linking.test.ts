@@ -5,7 +5,7 @@ import { FormerSelections } from "../serving/former-selections.ts";
 import { unpackFrame } from "../core/wire/frames.ts";
 import { decodeAnyMessage } from "../core/wire/member-codec.ts";
 import type { Message } from "../core/wire/messages.ts";
-import { decodeList, encodeList, listHash } from "../core/wire/selection-list.ts";
+import { decodeList, encodeList, listHash } from "./common/selection-list.ts";
 import type { Node } from "../member/node.ts";
 import { altered, gate, notes } from "../node/nodes.test-support.ts";
 import { Application } from "./clients.test-support.ts";

@@ -5,7 +5,7 @@ import type { Part, RowIntent } from "../client/rebase/write-note.ts";
 import type { Origin } from "../core/group/changes.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { spansRestore } from "../core/group/restored-epoch.ts";
-import { writeNumber } from "../client/write-ids.ts";
+import { writeNumber } from "../client/common/write-ids.ts";
 import type { GroupHost } from "./group-host.ts";
 import { Presence } from "./presence.ts";
 import { Replica } from "./replica.ts";

@@ -1,6 +1,6 @@
 // What clients had selected when their links ended, so that they need not name it again after a break.
 import type { PeerId } from "../transport.ts";
-import { LIST_LENGTH_MAX, listHash, listText } from "../core/wire/selection-list.ts";
+import { LIST_LENGTH_MAX, listHash, listText } from "../client/common/selection-list.ts";
 import { BudgetMap } from "./budget-map.ts";
 
 /** Of all lists; the oldest are dropped first. */

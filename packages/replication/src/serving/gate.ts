@@ -20,7 +20,7 @@ import { decodeGroupKey } from "@coppice/storage";
 import { type Group, refOf } from "../core/directory/group.ts";
 import { equalDigest } from "../core/group/digest.ts";
 import { isRestoredEpoch, spansRestore } from "../core/group/restored-epoch.ts";
-import { actorsWith, seqUnder } from "../client/write-ids.ts";
+import { actorsWith, seqUnder } from "../client/common/write-ids.ts";
 import { allows } from "../core/levels.ts";
 import type { CoreEnvironment } from "../core/peers/core-environment.ts";
 import { sumOf } from "../core/sync/anti-entropy.ts";

@@ -2,7 +2,7 @@ import type { Peer } from "../core/peers/peer.ts";
 import { BudgetMap } from "./budget-map.ts";
 import { KEPT_MS } from "./downloads.ts";
 import { reservedBytes } from "../core/wire/frames.ts";
-import { PartialMessages } from "../core/wire/partial-messages.ts";
+import { PartialMessages } from "../client/common/partial-messages.ts";
 
 /**
  * A server's part of the large writes whose link broke. Nothing of a write is decoded before its last fragment, so it is

@@ -8,7 +8,7 @@ import { SERVER_HELLO } from "../core/sync/peer-protocol.ts";
 import type { Responder } from "../core/sync/responder.ts";
 import { encodeAnyMessage } from "../core/wire/member-codec.ts";
 import type { AllSelections, Level, Message, Select } from "../core/wire/messages.ts";
-import { decodeList } from "../core/wire/selection-list.ts";
+import { decodeList } from "../client/common/selection-list.ts";
 import type { ClientPresence } from "./presence.ts";
 import type { Client } from "./client.ts";
 import { FormerSelections } from "./former-selections.ts";

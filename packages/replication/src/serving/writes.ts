@@ -13,7 +13,7 @@ import { type GroupId, decodeGroupKey, encodeGroupId, formatGroupId } from "@cop
 import type { Group } from "../core/directory/group.ts";
 import { prefixOf } from "../core/events/run-parts.ts";
 import { Run } from "../core/events/run.ts";
-import { HeldWrites, actorsWith } from "../client/write-ids.ts";
+import { HeldWrites, actorsWith } from "../client/common/write-ids.ts";
 import type { CoreEnvironment } from "../core/peers/core-environment.ts";
 import { PeerMeter } from "../core/peers/peer-meter.ts";
 import type { Confirmations } from "../core/sync/confirmations.ts";

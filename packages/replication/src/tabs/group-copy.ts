@@ -7,7 +7,7 @@ import type { Group } from "../core/directory/group.ts";
 import { Run } from "../core/events/run.ts";
 import { chainRuns } from "../core/events/upcoming.ts";
 import type { StateTransfer } from "../core/group/changes.ts";
-import { HeldWrites, writeNumber } from "../client/write-ids.ts";
+import { HeldWrites, writeNumber } from "../client/common/write-ids.ts";
 import { type Outcome, deletedIn } from "../client/rebase/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";

@@ -1,6 +1,6 @@
 // Tabs up to release 0.2.0 know no ids of writes. Their leader lists which rebased events replace which originals.
 import type { Dot, VersionVector } from "@coppice/crdt";
-import { actorsWith, seqUnder } from "../client/write-ids.ts";
+import { actorsWith, seqUnder } from "../client/common/write-ids.ts";
 
 /** `count` consecutive events from `origin` on, and the rebased events that replace them. */
 export interface Rename {

@@ -8,7 +8,7 @@ import type { ProvisionalWrites } from "../client/rebase/provisional-writes.ts";
 import type { Rebase } from "../client/rebase/rebase.ts";
 import { DEPENDS, type StoredWrite, setAsideWrite } from "../client/rebase/set-aside-writes.ts";
 import type { WriteNote } from "../client/rebase/write-note.ts";
-import { HeldWrites, holdsNumber, writeNumber } from "../client/write-ids.ts";
+import { HeldWrites, holdsNumber, writeNumber } from "../client/common/write-ids.ts";
 import type { Group } from "../core/directory/group.ts";
 import { type RunEvent, eventsOfAll } from "../core/events/run-parts.ts";
 import type { Run } from "../core/events/run.ts";

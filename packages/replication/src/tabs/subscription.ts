@@ -8,7 +8,7 @@ import { RunCollector, eventsOf } from "../core/events/run-parts.ts";
 import { Run } from "../core/events/run.ts";
 import { chainRuns } from "../core/events/upcoming.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
-import { HeldWrites, writeNumber } from "../client/write-ids.ts";
+import { HeldWrites, writeNumber } from "../client/common/write-ids.ts";
 import { stateToKeep } from "../core/group/kept-state.ts";
 import type { Driver } from "../node/driver.ts";
 import type { GroupHost } from "../replica/group-host.ts";

@@ -7,7 +7,7 @@ import type { Group } from "../core/directory/group.ts";
 import { eventsOfAll } from "../core/events/run-parts.ts";
 import { decodeRuns } from "../core/events/run.ts";
 import { keptBody } from "../core/group/kept-state.ts";
-import { writeNumber } from "../client/write-ids.ts";
+import { writeNumber } from "../client/common/write-ids.ts";
 import { recordOf } from "../client/rebase/write-notes.ts";
 import { Driver, type DriverHooks, type DriverParts } from "../node/driver.ts";
 import type { SaveFacts } from "../node/role.ts";

@@ -2,7 +2,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { abortable } from "@coppice/storage/basics";
 import type { Issued } from "../core/group/incarnation.ts";
-import { writeNumber } from "../client/write-ids.ts";
+import { writeNumber } from "../client/common/write-ids.ts";
 import type { Outcome } from "../client/rebase/write-notes.ts";
 import type { Level } from "../core/wire/messages.ts";
 import { ReplicationError, writeRefused } from "../error.ts";

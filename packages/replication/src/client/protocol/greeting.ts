@@ -4,7 +4,7 @@ import type { CoreEnvironment } from "../../core/peers/core-environment.ts";
 import type { Peer } from "../../core/peers/peer.ts";
 import { encodeMessage } from "../../core/wire/message-codec.ts";
 import type { AllSelections } from "../../core/wire/messages.ts";
-import { LIST_LENGTH_MAX, encodeList, listHash, listText } from "../../core/wire/selection-list.ts";
+import { LIST_LENGTH_MAX, encodeList, listHash, listText } from "../common/selection-list.ts";
 
 /** This much fits into what a server lets wait for a credential; see `Client.wait`. */
 const EARLY_MESSAGES_MAX = 250;

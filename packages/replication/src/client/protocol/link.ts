@@ -35,7 +35,7 @@ import { OwnWrites } from "./writes/own-writes.ts";
 import type { RetainedRunsEnvironment } from "./writes/retained-runs.ts";
 import { Retention } from "./writes/retention.ts";
 import type { Commit } from "../../core/lifecycle/commit-contents.ts";
-import { PartialMessages } from "../../core/wire/partial-messages.ts";
+import { PartialMessages } from "../common/partial-messages.ts";
 import { ProvisionalWrites } from "../rebase/provisional-writes.ts";
 import type { ClientCore } from "./client-core.ts";
 import { ServerClock } from "./server-clock.ts";
@@ -112,7 +112,11 @@ export class ServerLink implements CoreRole {
   #users: readonly string[] | undefined;
 
   constructor(environment: RoleEnvironment, client: ClientRoleEnvironment, extras?: Extras) {
-    this.provisional = new ProvisionalWrites(environment, () => this.messageBytesMax);
+    this.provisional = new ProvisionalWrites(
+      environment,
+      () => this.messageBytesMax,
+      (group) => this.writes.epochs.owes(group),
+    );
     const core = (this.#core = { ...environment.core, notes: this.provisional.notes });
     this.#environment = environment;
     this.#client = client;
@@ -148,7 +152,6 @@ export class ServerLink implements CoreRole {
       excludes: (key) =>
         (environment.levels.get(key) === "none" && !this.#isRefilling(key)) || this.#answers.get(key) === "unavailable",
       withholds: (group) => this.writes.hidesEpoch(group) || (!group.handles && this.#closed.asked.has(group.key)),
-      owesEpoch: (group) => this.writes.epochs.owes(group),
       equal: (group) => this.writes.onEqual(group),
       confirmed: (group, run) => this.retention.confirmed(group, run),
       keeps: (key) => this.#keeps(key),

@@ -1,7 +1,7 @@
 // Tells a rebase which of the values that a client no longer shows were concurrent with one of its events.
 import { type Dot, type Rebaser, VersionVector } from "@coppice/crdt";
 import type { RunEvent } from "../../core/events/run-parts.ts";
-import { isSame, seqUnder, writeNumber } from "../write-ids.ts";
+import { isSame, seqUnder, writeNumber } from "../common/write-ids.ts";
 import type { WriteNote } from "./write-note.ts";
 
 /**

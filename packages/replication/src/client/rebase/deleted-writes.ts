@@ -5,7 +5,7 @@ import { eventsOfAll } from "../../core/events/run-parts.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
 import { stateToKeep } from "../../core/group/kept-state.ts";
 import { setAsideWrite } from "./set-aside-writes.ts";
-import { hasNumber, holdsNumber } from "../write-ids.ts";
+import { hasNumber, holdsNumber } from "../common/write-ids.ts";
 import type { WriteNotes } from "./write-notes.ts";
 import type { SetAsideStates } from "./set-aside-states.ts";
 import { type DeletedState, WHOLE_GROUP, type WriteNote } from "./write-note.ts";

@@ -5,7 +5,7 @@
 import type { Dot } from "@coppice/crdt";
 import type { RunEvent } from "../../core/events/run-parts.ts";
 import { gapMarkOf, isRecounting } from "../../core/group/actor-layout.ts";
-import { writeNumber } from "../write-ids.ts";
+import { writeNumber } from "../common/write-ids.ts";
 import type { WriteNote } from "./write-note.ts";
 
 /** The marks. Several writes together have the lowest of theirs. */

@@ -12,7 +12,7 @@ import type { EngineArguments } from "../../core/group/engine.ts";
 import { stateToKeep } from "../../core/group/kept-state.ts";
 import type { Provisional } from "../../core/lifecycle/group-table.ts";
 import type { GroupRef } from "../../core/wire/messages.ts";
-import { HeldWrites } from "../write-ids.ts";
+import { HeldWrites } from "../common/write-ids.ts";
 import { endParts } from "./deleted-writes.ts";
 import { ProvisionalEngine, type ProvisionalEnvironment, asProvisional } from "./provisional-engine.ts";
 import type { Rebase } from "./rebase.ts";
@@ -41,12 +41,21 @@ export class ProvisionalWrites implements Provisional {
   readonly notes: WriteNotes;
   readonly setAside: SetAsideStates;
   readonly #environment: RoleEnvironment;
+  readonly #owesDeletion: (group: Group) => boolean;
   readonly #ofEngines: ProvisionalEnvironment;
 
-  /** @param sentBytesMax see `ProvisionalEnvironment` */
-  constructor(environment: RoleEnvironment, sentBytesMax: () => number) {
+  /**
+   * @param sentBytesMax see `ProvisionalEnvironment`
+   * @param owesDeletion whether a server has yet to confirm a deletion of the group
+   */
+  constructor(
+    environment: RoleEnvironment,
+    sentBytesMax: () => number,
+    owesDeletion: (group: Group) => boolean = () => false,
+  ) {
     const { core, owner, effects } = environment;
     this.#environment = environment;
+    this.#owesDeletion = owesDeletion;
     this.notes = new WriteNotes((note) => {
       owner.pipeline.note(note);
       environment.wake();
@@ -72,7 +81,14 @@ export class ProvisionalWrites implements Provisional {
   }
 
   deleting(group: Group): void {
-    endParts(this.notes, group, this.#environment.core.selection.owesEpoch(group));
+    endParts(this.notes, group, this.#owesDeletion(group));
+  }
+
+  /** A client may end or lose access before the new content arrives. Its next start would set the same writes aside again. */
+  enteredEpoch(group: Group): void {
+    const { role, pipeline } = this.#environment.owner;
+    // A tab leaves its unconfirmed runs, and their storage, to its leader.
+    if (role.unacknowledgedMax === Number.POSITIVE_INFINITY) pipeline.remove(group, () => {});
   }
 
   released({ engine }: Group): void {

@@ -29,7 +29,7 @@ import { RunBuilders } from "../../core/events/run-builder.ts";
 import { Run } from "../../core/events/run.ts";
 import { DEFAULT_LIMITS } from "../../core/limits.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
-import { writeNumber } from "../write-ids.ts";
+import { writeNumber } from "../common/write-ids.ts";
 import { ProvisionalEngine } from "./provisional-engine.ts";
 import type { RebaseRequest } from "./rebase-request.ts";
 import type { WriteNote } from "./write-note.ts";

@@ -22,7 +22,7 @@ import { ZERO_DIGEST } from "../../core/group/digest.ts";
 import { writePart } from "../../core/group/own-events.ts";
 import { type GapFacts, MAY_REMOVE, UNDONE_REMOVALS, markBefore, markOf, markOfLacking } from "./gaps.ts";
 import { replacedBy } from "./restored-writes.ts";
-import { HeldWrites, actorsWith, hasCopies, isSame, seqUnder, writeNumber } from "../write-ids.ts";
+import { HeldWrites, actorsWith, hasCopies, isSame, seqUnder, writeNumber } from "../common/write-ids.ts";
 import type { RebaseRequest, RebaseSource } from "./rebase-request.ts";
 import { VoidPairs } from "./void-pairs.ts";
 import type { Dependencies, OfSetAsideWrite, WriteNote } from "./write-note.ts";

@@ -1,6 +1,6 @@
 // Finds the unconfirmed writes whose values an undo puts back.
 import type { Dot } from "@coppice/crdt";
-import { writeNumber } from "../write-ids.ts";
+import { writeNumber } from "../common/write-ids.ts";
 
 export interface RestoreFacts<Event> {
   /** See `Rebaser.placesOf`. */

@@ -2,7 +2,7 @@
 import type { GroupSnapshot } from "@coppice/storage";
 import type { Rebase } from "./rebase.ts";
 import { type SetAsideWrite, roundNote } from "./set-aside-writes.ts";
-import { HeldWrites } from "../write-ids.ts";
+import { HeldWrites } from "../common/write-ids.ts";
 import type { CommitPipeline } from "../../core/lifecycle/commit-pipeline.ts";
 
 type State = GroupSnapshot & { readonly serial?: number };

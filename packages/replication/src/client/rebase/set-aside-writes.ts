@@ -6,7 +6,7 @@ import { type AnyCrdtType, type Stamp, actorNode, rebaserOf, toBase64, unixMs } 
 import type { GroupNote, SupersededState } from "@coppice/storage";
 import { encodeJson } from "../../bytes.ts";
 import type { RunEvent } from "../../core/events/run-parts.ts";
-import { writeNumber } from "../write-ids.ts";
+import { writeNumber } from "../common/write-ids.ts";
 
 /** A write of a client that will not be sent. */
 export interface SetAsideWrite {

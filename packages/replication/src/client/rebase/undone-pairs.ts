@@ -1,6 +1,6 @@
 // Finds the unconfirmed writes that an unconfirmed undo has taken back.
 import type { Dot } from "@coppice/crdt";
-import { writeNumber } from "../write-ids.ts";
+import { writeNumber } from "../common/write-ids.ts";
 
 export interface PairFacts<Event> {
   undoes(event: Event): readonly Dot[] | undefined;

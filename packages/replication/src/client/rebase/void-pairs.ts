@@ -1,7 +1,7 @@
 // Chooses the undos that a rebase omits together with their steps. A step is the writes that an undo takes back.
 import type { Dot, Rebaser } from "@coppice/crdt";
 import type { RunEvent } from "../../core/events/run-parts.ts";
-import { writeNumber } from "../write-ids.ts";
+import { writeNumber } from "../common/write-ids.ts";
 import type { RebaseRequest } from "./rebase-request.ts";
 import { affectedBy, undonePairs } from "./undone-pairs.ts";
 import type { WriteNote } from "./write-note.ts";

@@ -2,7 +2,7 @@
 import { type Dot, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../../bytes.ts";
-import { HeldWrites, holdsNumber, writeNumber } from "../write-ids.ts";
+import { HeldWrites, holdsNumber, writeNumber } from "../common/write-ids.ts";
 import { type DeletedState, NO_EVENT, type Part, WHOLE_GROUP, type WriteNote } from "./write-note.ts";
 
 /** How the names of the stored records begin. The number of the write follows. */

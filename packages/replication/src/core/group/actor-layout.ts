@@ -10,7 +10,7 @@
  * | 24 to 31 | random           | random           | the number     | random                      |
  *
  * After omitted writes, the two low bits of digit 19 of rebased events are the mark of that gap; see `gaps.ts`.
- * Digits 20 to 31 are the actor's number, from which the ids of a client's writes are counted; see `client/write-ids.ts`. The epoch is
+ * Digits 20 to 31 are the actor's number, from which the ids of a client's writes are counted; see `write-ids.ts`. The epoch is
  * not among the digits: added to the number, it would give two writes one id. A process draws another actor for each epoch.
  */
 import { type Actor, actorNode } from "@coppice/crdt";

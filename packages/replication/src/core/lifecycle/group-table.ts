@@ -35,6 +35,8 @@ export interface Provisional {
   createEngine(...engine: EngineArguments): GroupEngine;
   /** Sets the state of an ending epoch aside. The next epoch has the events of `kept`. */
   setAsideEpoch(engine: GroupEngine, kept: VersionVector | undefined): void;
+  /** A group has followed a peer into an epoch whose content is still to come. */
+  enteredEpoch(group: Group): void;
   /** This node is about to delete a group. */
   deleting(group: Group): void;
   /** Nobody has the group open any more. */
@@ -431,8 +433,7 @@ export class GroupTable {
     // So a deletion does not take one comparison interval for each hop.
     if (group.phase === "deleted") this.#storeDeletion(group, () => this.#environment.spread(group));
     else if (isEmptied) this.#storeEmpty(group);
-    // A client may end or lose access before the new content arrives. Its next start would set the same writes aside again.
-    else if (this.#environment.engine.unacknowledgedMax() > 1) this.#environment.pipeline.remove(group, () => {});
+    else this.#environment.role().provisional?.enteredEpoch(group);
   }
 
   /** No event will store the new epoch, and the former content would return with the next start. */

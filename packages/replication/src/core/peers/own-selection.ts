@@ -19,7 +19,6 @@ export interface ClientRestrictions {
   released(selection: string): void;
   /** Whether the group's vector must not be sent now. */
   withholds(group: Group): boolean;
-  owesEpoch(group: Group): boolean;
   /** The server has the same events of a loaded group. */
   equal(group: Group): void;
   /** The server has an own run. */
@@ -60,11 +59,6 @@ export class OwnSelection {
   /** See `OwnWrites.hidesEpoch`. */
   withholds(group: Group): boolean {
     return this.#client?.withholds(group) === true;
-  }
-
-  /** See `OwnEpochs.owes`. */
-  owesEpoch(group: Group): boolean {
-    return this.#client?.owesEpoch(group) === true;
   }
 
   get isOfClient(): boolean {

@@ -3,12 +3,13 @@ import type { Dot, VersionVector } from "@coppice/crdt";
 import type { Group } from "../../../core/directory/group.ts";
 import type { Run } from "../../../core/events/run.ts";
 import { spansRestore } from "../../../core/group/restored-epoch.ts";
-import { HeldWrites, holdsWrite, seqUnder } from "../../write-ids.ts";
+import { HeldWrites, holdsWrite, seqUnder } from "../../common/write-ids.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { Acknowledgements, WaitRules, Waiting } from "../../../core/sync/acknowledgements.ts";
 import { writeRefused } from "../../../error.ts";
 import { deletedIn } from "../../rebase/write-notes.ts";
 import type { ClientCore } from "../client-core.ts";
+import type { OwnEpochs } from "./own-epochs.ts";
 
 /** A group before it was replaced, and the vector of the server's state that has replaced it. */
 interface Former extends Pick<Group, "epoch" | "vector"> {
@@ -18,14 +19,16 @@ interface Former extends Pick<Group, "epoch" | "vector"> {
 export class AwaitedWrites implements WaitRules {
   readonly #core: ClientCore;
   readonly #acknowledgements: Acknowledgements;
+  readonly #epochs: OwnEpochs;
   /** The write itself, once it waits for an event that stands for it. */
   readonly #origins = new WeakMap<Waiting, Dot>();
   /** The writes whose own user has deleted their group. */
   readonly #deleted = new WeakSet<Waiting>();
 
-  constructor(core: ClientCore, acknowledgements: Acknowledgements) {
+  constructor(core: ClientCore, acknowledgements: Acknowledgements, epochs: OwnEpochs) {
     this.#core = core;
     this.#acknowledgements = acknowledgements;
+    this.#epochs = epochs;
   }
 
   /** A tab asks a new leader again. Its write may have been deleted or rebased since, or may not have arrived here yet. */
@@ -41,7 +44,7 @@ export class AwaitedWrites implements WaitRules {
 
   review(group: Group): void {
     // The server may refuse the deletion, and have the writes before it.
-    if (this.#core.selection.owesEpoch(group)) return;
+    if (this.#epochs.owes(group)) return;
     for (const waiting of this.#acknowledgements.waitingIn(group)) {
       // The deletion stands for the write. If it is rolled back, `replaced` ends the wait.
       if (this.#followsDeletion(group, waiting)) {

@@ -4,7 +4,7 @@ import type { Group } from "../../../core/directory/group.ts";
 import { RunCollector, eventsOf } from "../../../core/events/run-parts.ts";
 import type { Run } from "../../../core/events/run.ts";
 import { spansRestore } from "../../../core/group/restored-epoch.ts";
-import { hasNumber, holdsNumber } from "../../write-ids.ts";
+import { hasNumber, holdsNumber } from "../../common/write-ids.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { AccessAnswer } from "../../../core/wire/messages.ts";
 import { isOwed } from "../../rebase/deleted-writes.ts";

@@ -3,7 +3,7 @@ import { rebaserOf } from "@coppice/crdt";
 import type { Group } from "../../../core/directory/group.ts";
 import { eventsOfAll } from "../../../core/events/run-parts.ts";
 import type { GroupEngine } from "../../../core/group/engine.ts";
-import { writeNumber } from "../../write-ids.ts";
+import { writeNumber } from "../../common/write-ids.ts";
 import type { NotesOfGroup } from "../../rebase/write-notes.ts";
 import type { GroupWrites } from "./group-writes.ts";
 

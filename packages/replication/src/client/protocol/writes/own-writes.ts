@@ -8,7 +8,7 @@ import { successorPrefix } from "../../../core/group/actor-layout.ts";
 import type { Rebase } from "../../rebase/rebase.ts";
 import { spansRestore } from "../../../core/group/restored-epoch.ts";
 import { compareLife, rootOf } from "../../../core/group/subdocument-ids.ts";
-import { HeldWrites, actorsWith, hasCopies } from "../../write-ids.ts";
+import { HeldWrites, actorsWith, hasCopies } from "../../common/write-ids.ts";
 import { allows } from "../../../core/levels.ts";
 import { deletedIn } from "../../rebase/write-notes.ts";
 import type { GroupTable } from "../../../core/lifecycle/group-table.ts";
@@ -111,7 +111,11 @@ export class OwnWrites {
       ),
     );
     core.unseen.isGuest = (group) => this.authors.isGuest(group);
-    this.#awaited = environment.acknowledgements.rules = new AwaitedWrites(core, environment.acknowledgements);
+    this.#awaited = environment.acknowledgements.rules = new AwaitedWrites(
+      core,
+      environment.acknowledgements,
+      this.epochs,
+    );
     this.#sent = new SentEvents(link.outbox, this.records);
     this.#lost = new LostEvents(link.outbox, this.records);
     this.#replacements = new Replacements(core, {

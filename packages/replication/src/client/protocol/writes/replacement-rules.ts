@@ -5,7 +5,7 @@ import { eventsOfAll } from "../../../core/events/run-parts.ts";
 import type { GroupRef, Level, State } from "../../../core/wire/messages.ts";
 import { asProvisional } from "../../rebase/provisional-engine.ts";
 import type { Omitted, Rebase } from "../../rebase/rebase.ts";
-import { HeldWrites } from "../../write-ids.ts";
+import { HeldWrites } from "../../common/write-ids.ts";
 import type { Plan } from "./group-writes.ts";
 
 /** What takes the place of a group's state, and why. */

@@ -4,7 +4,7 @@ import { type GroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../../../core/directory/group.ts";
 import type { Omitted } from "../../rebase/rebase.ts";
 import { DEPENDS, type StoredWrite, setAsideWrite } from "../../rebase/set-aside-writes.ts";
-import { holdsNumber, writeNumber } from "../../write-ids.ts";
+import { holdsNumber, writeNumber } from "../../common/write-ids.ts";
 import type { OwnLevels } from "../../../core/own-levels.ts";
 import type { AwaitedWrites } from "./awaited-writes.ts";
 import { setAsideDeleted } from "../../rebase/deleted-writes.ts";

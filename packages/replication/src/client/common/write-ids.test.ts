@@ -1,7 +1,7 @@
 import { type Actor, VersionVector, parseActor } from "@coppice/crdt";
 import { expect, test } from "vitest";
-import { copyActor, isRecounting } from "../core/group/actor-layout.ts";
-import { undonePairs } from "./rebase/undone-pairs.ts";
+import { copyActor, isRecounting } from "../../core/group/actor-layout.ts";
+import { undonePairs } from "../rebase/undone-pairs.ts";
 import { HeldWrites, hasCopies, holdsWrite, writeNumber } from "./write-ids.ts";
 
 const actor = (digits: string, node = "a"): Actor => parseActor(node.repeat(16) + digits);

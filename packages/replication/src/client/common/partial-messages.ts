@@ -1,5 +1,5 @@
-import { RESUMABLE_ID_MIN, RESUMED_MAX, type Reassembly } from "./frames.ts";
-import { encodeMessage } from "./message-codec.ts";
+import { RESUMABLE_ID_MIN, RESUMED_MAX, type Reassembly } from "../../core/wire/frames.ts";
+import { encodeMessage } from "../../core/wire/message-codec.ts";
 
 /** Fragments that no sender has continued after this time on one link are dropped. */
 const KEPT_MS = 10 * 60_000;

@@ -3,8 +3,8 @@
  * actor under which it has the same number. So a version vector tells which writes it holds, however often they were rebased.
  */
 import { type Actor, type Dot, SEQ_MAX, type VersionVector, actorNode } from "@coppice/crdt";
-import type { Run } from "../core/events/run.ts";
-import { NUMBERS, actorNumber } from "../core/group/actor-layout.ts";
+import type { Run } from "../../core/events/run.ts";
+import { NUMBERS, actorNumber } from "../../core/group/actor-layout.ts";
 
 const LATER_MAX = 2 ** 16;
 
