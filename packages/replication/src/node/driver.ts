@@ -80,7 +80,7 @@ export class Driver {
   declare readonly storage: BaseGroupStorage;
   declare readonly core: Core;
   declare readonly serverLink: ServerLink | undefined;
-  /** Undefined on a member. */
+  /** Undefined on a member, and on a guest without a journal. */
   readonly provisional: ProvisionalWrites | undefined;
   declare readonly setAside: SetAside;
   readonly subscriptions: Subscriptions = new Subscriptions(this);

@@ -1,6 +1,6 @@
 /**
- * A reset is an update that replaces a tab's copy, because the holder has rebased, deleted or given up its own. The tab may have
- * written meanwhile. This file decides whether those writes are rebased or set aside.
+ * The holder is the leader tab. A reset is an update that replaces a tab's copy, because the holder has rebased, deleted or given up
+ * its own. The tab may have written meanwhile. This file decides whether those writes are rebased or set aside.
  */
 import { type Dot, VersionVector } from "@coppice/crdt";
 import { asProvisional } from "../client/rebase/provisional-engine.ts";
@@ -82,7 +82,7 @@ export class Reset {
   }
 
   /**
-   * The holder's note replaces the tab's only if it says that the write is omitted. Returns the omissions that are news.
+   * The holder's note replaces the tab's only once the write is out of the holder's state. Returns the omissions that are news.
    *
    * Example: the tab's own rebase has omitted a write, and the holder still has the note from before. The tab's note stays.
    */
@@ -110,7 +110,8 @@ export class Reset {
   /**
    * A write that a holder has taken, and that is neither in the new state nor omitted, was confirmed. It must not be made again.
    *
-   * Example: the server confirms an increment, and then the level `none` empties the copy. The tab still has it in its outbox.
+   * Example: the server confirms an increment, and then the level `none` empties the copy. A slow tab still has it in its outbox,
+   * and hears of the reset only after write access has returned.
    */
   #isConfirmed({ actor, firstSeq }: Run, taken: HeldWrites): boolean {
     if (this.#update.rebase?.held === undefined) return false;
@@ -135,7 +136,8 @@ export class Reset {
   /**
    * A write that leaves the copy bars the rebase if it is final, or if the tab lacks its event and could not keep its values out.
    *
-   * Example: the holder has given up its whole copy with a new row, and this tab has updated that row. The update is set aside.
+   * Example: a frozen tab misses that its user was a reader for a while, and that the holder has given up a new row. The tab's update
+   * of that row is set aside.
    */
   #barsRebase([number, { omit, isFinal }]: NumberedNote, seen: ReadonlyMap<number, RunEvent>): boolean {
     const { group } = this.#former;
@@ -189,7 +191,7 @@ export class Reset {
   /**
    * The tab sets its state aside only for writes that no holder has taken. Without notes, it judges by its last write.
    *
-   * Example: the holder has set write 1 aside, and write 2 was still on its way. The tab keeps its state, and lists write 2.
+   * Example: the user becomes a reader. The holder sets write 1 aside while write 2 is on its way. The tab lists only write 2.
    */
   #losesWrites(): boolean {
     if (this.rebase !== undefined) return this.rebase.dropped > 0;

@@ -15,7 +15,7 @@ import type { WriteNote } from "./write-note.ts";
 export interface ProvisionalEnvironment {
   /** The largest message in which an own event can leave this node; infinite in the tab of a member. */
   sentBytesMax(): number;
-  /** An own event depends on others in a way that its delta does not show. */
+  /** Adds to the note of an own event. */
   noted(key: string, event: Dot, note: WriteNote): void;
   /** A document has made events of the edits that it held, which include the set-aside events of `held`. */
   resent(key: string, held: VersionVector): void;
@@ -69,7 +69,7 @@ export class ProvisionalEngine extends GroupEngine {
     return new Rebase(source, request);
   }
 
-  /** The acknowledged runs could otherwise be sent again, after the note of which user wrote them is gone. */
+  /** Forgets the recent runs. They could otherwise be sent again, after the note of which user wrote them is gone. */
   protected override passEnd(vector: VersionVector): void {
     if (this.keepsOwnRuns) this.recent.reset(this.vector);
     super.passEnd(vector);
@@ -143,7 +143,7 @@ export class ProvisionalEngine extends GroupEngine {
     return fits;
   }
 
-  /** Replaces a live document that is holding edits. */
+  /** Discards the held edits, by replacing the live document. */
   dropHeldEdits(): void {
     if (!this.#isHolding) return;
     this.settleType();

@@ -318,6 +318,7 @@ export class Rebase {
    * An undo and its step are void together; see `VoidPairs`.
    *
    * Example: a user sets the title to A, then to B, and undoes B. The server refuses A, which a copy of the undo would write again.
+   * So neither B nor the undo is copied, and `#settlePairs` lets both fail with A.
    */
   #voidWithUndo({ event }: Candidate, pairs: VoidPairs): WriteNote | undefined {
     const omission = pairs.omissionOf(event);
@@ -348,7 +349,7 @@ export class Rebase {
   /**
    * An undo is set aside if it would put back the value of a write that is set aside.
    *
-   * Example: the server refuses the title A, and accepts the later title B. The undo of B would write A.
+   * Example: a tab undoes the title B before it hears that its leader has set the earlier title A aside. The undo would write A.
    */
   #restoresSetAside(undo: RunEvent): boolean {
     if (this.omitted.length === 0 && !this.#request.seen?.length) return false;

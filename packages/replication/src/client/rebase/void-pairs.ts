@@ -89,7 +89,8 @@ export class VoidPairs {
   /**
    * If an undo and its step both span groups, they are void in all of them or in none. Returns false for none.
    *
-   * Example: a row is moved from group A to group B, and the move is undone. A rebase of A makes both parts in B void, too.
+   * Example: after a refused update, a row is moved from group A to group B, and the move is undone. The rebase of A omits both
+   * parts in B, too.
    */
   #pairTransactions(undo: RunEvent): boolean {
     const { request, noteOf } = this.#environment;

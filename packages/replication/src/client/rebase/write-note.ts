@@ -39,7 +39,7 @@ export interface Dependencies {
 
 /** What a write to a table means for its rows. */
 export interface RowIntent {
-  /** Of a move, in one group or several: whether this part deletes a row. */
+  /** Of a transaction that deletes rows, which is taken for a move: whether this part deletes one. */
   readonly removes?: boolean | undefined;
   /** Of a transaction that deletes rows: it gives values to merged fields, which may be those of these rows. */
   readonly carries?: true | undefined;
@@ -73,7 +73,7 @@ interface History {
   readonly isInToken?: true;
 }
 
-/** An omitted write is never sent. */
+/** An omitted write is not sent from now on. */
 interface Omission {
   /** `aside`: the write fails, and `node.superseded()` lists it. `void`: the result is the same without it. */
   readonly omit?: "aside" | "void";
@@ -112,7 +112,7 @@ export interface OfSetAsideWrite {
   readonly listed?: LastEvents;
 }
 
-/** These notes belong to no write, and have no other fields. */
+/** These notes belong to no write, and have no other fields but `at`. */
 interface OfWholeGroup {
   /** Under the number {@link WHOLE_GROUP}: the confirmed own events when the level `none` or a deletion emptied the group. */
   readonly confirmed?: LastEvents;

@@ -56,7 +56,7 @@ export class AwaitedWrites implements WaitRules {
     }
   }
 
-  /** What to ask of the server with a run. */
+  /** Moves the waits to their copies in a run, and returns what to ask of the server with it. */
   wantedFor(group: Group, run: Run): "applied" | "durable" {
     for (const waiting of this.#acknowledgements.waitingIn(group)) {
       const seq = seqUnder(run.actor, waiting);
@@ -87,10 +87,10 @@ export class AwaitedWrites implements WaitRules {
    * The state was replaced. Each write that waits continues with its copy, or ends as its note says. One that the former state did
    * not have is still on its way from a tab.
    *
-   * @param hasDropped whether the former state had writes that do not count
+   * @param hasLost whether the former state had content that the new one lacks
    * @param reason of the first write that the server has refused
    */
-  replaced(group: Group, former: Former, hasDropped: boolean, reason?: string): void {
+  replaced(group: Group, former: Former, hasLost: boolean, reason?: string): void {
     const [had, held] = [new HeldWrites(former.vector), new HeldWrites(group.vector)];
     const last = group.engine?.ownRuns().at(-1);
     for (const waiting of this.#acknowledgements.waitingIn(group)) {
@@ -101,7 +101,7 @@ export class AwaitedWrites implements WaitRules {
       else if (!isPast) {
         const isOnItsWay = epoch === former.epoch && had.find(waiting) === undefined;
         if (!isOnItsWay && !this.#follow(group, waiting, held)) this.#refuse(group, waiting);
-      } else if (hasDropped || epoch !== group.epoch) {
+      } else if (hasLost || epoch !== group.epoch) {
         // It is not known which of the earlier writes has made the value that an unchanged write has found.
         this.#refuse(group, waiting, reason);
       } else if (last !== undefined) [waiting.actor, waiting.seq] = [last.actor, last.lastSeq];

@@ -240,7 +240,8 @@ export class Bundles {
   }
 
   /**
-   * The deletion of a part's group stands for that part, so it goes with the others.
+   * The deletion of a part's group stands for that part, so it goes with the others. Until it can, the run waits. The run is set aside
+   * after a timeout, or if the deletion was rolled back.
    *
    * Example: a user moves a row from A to B, and deletes A. If the server took only the insertion, the row would be in both.
    */

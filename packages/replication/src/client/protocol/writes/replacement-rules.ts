@@ -118,8 +118,9 @@ function obstacleOf({ group, ref, cause, level }: Situation): string {
 /**
  * Whether an open document goes on showing the edits that the new state lacks. It sends them once the user may write again.
  *
- * Example: Ann is made a reader while she types, and her editor keeps the sentence. If Bob had typed it on this device, it would go:
- * it must not be sent in Ann's name.
+ * Example: Ann is made a reader while she types, and her editor keeps the sentence. If some dropped edits are Bob's, who has used this
+ * device before, none are held: they must not be sent in Ann's name. The editor also keeps the sentence when Ann's access returns, and
+ * the state is replaced only because it was altered.
  *
  * @param areOwn whether the present user has made all dropped writes
  */

@@ -85,7 +85,7 @@ export class Replacements {
   }
 
   /**
-   * An unconfirmed deletion is given up with the copy.
+   * An unconfirmed deletion is given up with the copy. A guest's deletion counts, and only its kept state is dropped.
    *
    * Example: a user writes a row offline, and deletes the group. The server refuses the deletion, so the row is listed as set aside.
    */
