@@ -80,7 +80,12 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     "{ state, rebase, movesAside,",
     "{ state, rebase, movesAside: false,",
   ),
-  bug("refused writes are not told", "client/protocol/writes/replacements", "if (ruling.isRefused)", "if (false)"),
+  bug(
+    "refused writes are not told",
+    "client/protocol/writes/replacements",
+    "this.#reportRefusal(situation, ruling, writes);",
+    ";",
+  ),
   ...noticedBy("delivery", [
     bug(
       "a batch above the size limit is not divided",
