@@ -99,7 +99,6 @@ const LONGEST = [
   "packages/storage/src/backends/s3/s3.test.ts",
   "test/compatibility/compatibility.test.ts",
   "test/runbook/runbook.deep.test.ts",
-  "test/checkers/checkers.deep.test.ts",
 ];
 
 /** A quick run would load the files of long tests only to skip them. */
@@ -149,11 +148,11 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
   };
 }
 
-/** A project of the second stage. Its files wait for processes and timers so often that one for each core leaves the cores idle. */
+/** A project of the second stage. Each of its files keeps about one core busy, with the processes that it starts. */
 function realProject(name: string, include: string[], isolate: boolean, setupFiles: string[] = []) {
   const plain = project(name, include, isolate, setupFiles);
   const globalSetup = setupFiles === FLEET_SETUP ? ["test/support/fleet-database.ts"] : [];
-  const stage = { sequence: { groupOrder: 1 }, maxWorkers: Math.max(2, availableParallelism() + 1) };
+  const stage = { sequence: { groupOrder: 1 }, maxWorkers: Math.max(2, availableParallelism()) };
   return { ...plain, test: { ...plain.test, ...stage, globalSetup } };
 }
 
