@@ -11,7 +11,6 @@ import type { Client, WaitingMessage } from "../client.ts";
 import { isBuiltIn } from "../group-sizes.ts";
 import type { Objection, WriteGuard, WrittenEvent } from "../write-guard.ts";
 import type { Events } from "../../core/wire/messages.ts";
-import type { MemberProtocol } from "../../core/member-protocol.ts";
 import { ReplicationError } from "../../error.ts";
 import type { Driver } from "../../node/driver.ts";
 import type { PeerId } from "../../transport.ts";
@@ -60,7 +59,6 @@ export type DocumentBytes = "yjs" | "yjs-vector" | "automerge";
 
 export interface AccountsEnvironment {
   readonly access: AccessControl;
-  readonly members: MemberProtocol;
   readonly guard: WriteGuard;
   readonly fleet: { readonly journal: SharedJournal } | undefined;
 }
