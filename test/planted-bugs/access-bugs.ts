@@ -113,7 +113,7 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     ),
     bug(
       "a copy does not keep its id",
-      "core/group/actor-layout",
+      "client/common/actor-numbering",
       "(first + NUMBERS - 1) % NUMBERS",
       "(first + NUMBERS / 4) % NUMBERS",
     ),

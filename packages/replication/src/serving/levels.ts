@@ -2,7 +2,7 @@
 import { decodeGroupKey, domainOf, hashText } from "@coppice/storage";
 import { allows } from "../core/levels.ts";
 import type { CoreEnvironment } from "../core/peers/core-environment.ts";
-import { type PresenceTable, entriesIn } from "../core/peers/presence.ts";
+import type { PresenceTable } from "../core/peers/presence.ts";
 import type { Rosters } from "../core/sync/closed-membership.ts";
 import { SERVER_HELLO } from "../core/sync/peer-protocol.ts";
 import type { Responder } from "../core/sync/responder.ts";
@@ -200,8 +200,7 @@ export class ClientLevels {
   }
 
   #set(client: Client, key: string, level: Level | undefined, isTold = false): void {
-    const { presence, clientPresence } = this.#environment;
-    if (!allows(level ?? "none", "write")) clientPresence.leave(client, key);
+    if (!allows(level ?? "none", "write")) this.#environment.clientPresence.leave(client, key);
     if (level === undefined) return void client.levels.delete(key);
     const isHeld = this.#environment.holds(key);
     if (isHeld && level !== "none" && (client.levels.get(key) ?? "none") === "none")
@@ -209,8 +208,17 @@ export class ClientLevels {
     client.levels.set(key, level);
     if (!isHeld || !isTold)
       client.tell({ kind: "access", level: isHeld || level === "none" ? level : "unavailable", selection: key });
-    // Also those that have left: the client may still have their states from an earlier visit.
-    for (const [origin, { clock, state }] of level === "none" ? [] : entriesIn(presence, this.#core, key))
+    if (level !== "none") this.#tellPresence(client, key);
+  }
+
+  /** Includes the nodes that have left: the client may still have their states from an earlier visit. */
+  #tellPresence(client: Client, key: string): void {
+    const { own, received } = this.#environment.presence;
+    const group = own.size > 0 ? this.#core.groups.get(key) : undefined;
+    for (const [origin, { clock, state }] of [
+      ...(received.get(key)?.entries ?? []),
+      ...((group && own.get(group)) ?? []),
+    ])
       if (!client.isOriginOf(origin))
         client.postIfRoom(encodeAnyMessage({ kind: "presence", key, origin, clock, state }));
   }

@@ -1,6 +1,7 @@
 import { type Actor, VersionVector, parseActor } from "@coppice/crdt";
 import { expect, test } from "vitest";
-import { copyActor, isRecounting } from "../../core/group/actor-layout.ts";
+import { isRecounting } from "../../core/group/actor-layout.ts";
+import { copyActor } from "./actor-numbering.ts";
 import { undonePairs } from "../rebase/undone-pairs.ts";
 import { HeldWrites, hasCopies, holdsWrite, writeNumber } from "./write-ids.ts";
 

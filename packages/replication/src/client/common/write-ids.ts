@@ -4,7 +4,7 @@
  */
 import { type Actor, type Dot, SEQ_MAX, type VersionVector, actorNode } from "@coppice/crdt";
 import type { Run } from "../../core/events/run.ts";
-import { NUMBERS, actorNumber } from "../../core/group/actor-layout.ts";
+import { NUMBERS, actorNumber } from "./actor-numbering.ts";
 
 const LATER_MAX = 2 ** 16;
 

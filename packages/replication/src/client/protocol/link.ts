@@ -37,6 +37,7 @@ import { Retention } from "./writes/retention.ts";
 import type { Commit } from "../../core/lifecycle/commit-contents.ts";
 import { PartialMessages } from "../common/partial-messages.ts";
 import { ProvisionalWrites } from "../rebase/provisional-writes.ts";
+import { clientSections } from "./sections.ts";
 import type { ClientCore } from "./client-core.ts";
 import { ServerClock } from "./server-clock.ts";
 
@@ -148,7 +149,12 @@ export class ServerLink implements CoreRole {
       isReadable: (key) => (this.#answers.has(key) ? core.selection.replicates(key) : undefined),
       remove: (group) => this.#remove(group),
     });
+    environment.antiEntropy.sections = clientSections(core);
     core.selection.restrict({
+      addedPrefix: (prefix) => {
+        // Of a prefix a client gets what rules cover. The group of that very id may be its own by a decision.
+        if (prefix !== "t") core.selection.add(`${prefix}!`);
+      },
       excludes: (key) =>
         (environment.levels.get(key) === "none" && !this.#isRefilling(key)) || this.#answers.get(key) === "unavailable",
       withholds: (group) => this.writes.hidesEpoch(group) || (!group.handles && this.#closed.asked.has(group.key)),

@@ -4,7 +4,8 @@
  */
 import type { Dot } from "@coppice/crdt";
 import type { RunEvent } from "../../core/events/run-parts.ts";
-import { gapMarkOf, isRecounting } from "../../core/group/actor-layout.ts";
+import { isRecounting } from "../../core/group/actor-layout.ts";
+import { gapMarkOf } from "../common/actor-numbering.ts";
 import { writeNumber } from "../common/write-ids.ts";
 import type { WriteNote } from "./write-note.ts";
 

@@ -4,11 +4,11 @@ import { type GroupSnapshot, formatGroupId } from "@coppice/storage";
 import { bytesInRun } from "../../core/events/run-parts.ts";
 import type { FreshRun } from "../../core/group/changes.ts";
 import { type EngineArguments, type EngineEnvironment, GroupEngine } from "../../core/group/engine.ts";
-import { earliest } from "../../core/group/unacknowledged.ts";
 import { ReplicationError } from "../../error.ts";
 import { messageHeadBytes } from "./message-sizes.ts";
 import type { RebaseRequest } from "./rebase-request.ts";
 import { Rebase } from "./rebase.ts";
+import { UnconfirmedRuns, earliest } from "./unconfirmed-runs.ts";
 import type { WriteNote } from "./write-note.ts";
 
 /** What such an engine is given beside the `EngineEnvironment`. */
@@ -23,6 +23,7 @@ export interface ProvisionalEnvironment {
 
 /** Adds the server's limit on the size of an event, the time of the oldest unconfirmed write, and the held edits of a document. */
 export class ProvisionalEngine extends GroupEngine {
+  override readonly unacknowledged: UnconfirmedRuns;
   /** Of the rebase that has made this state. */
   shift: TimeShift | undefined;
   /** Of the replacement that has made this state; see `Replacement.keepsEdits`. */
@@ -40,6 +41,7 @@ export class ProvisionalEngine extends GroupEngine {
     super(...engine);
     this.#provisional = provisional;
     [this.#environment] = engine;
+    this.unacknowledged = new UnconfirmedRuns(this.#environment.unacknowledgedMax());
   }
 
   /** See `ProvisionalWrites.isJudged`. */

@@ -15,7 +15,7 @@ import { GroupTransaction } from "../../core/events/group-transaction.ts";
 import { RunBuilder } from "../../core/events/run-builder.ts";
 import { RunCollector, type RunEvent, eventsOfAll } from "../../core/events/run-parts.ts";
 import type { Run } from "../../core/events/run.ts";
-import { copyActor, heirActor } from "../../core/group/actor-layout.ts";
+import { copyActor, heirActor } from "../common/actor-numbering.ts";
 import { CausalPast } from "../../core/group/causal-past.ts";
 import { concurrencyOf } from "./concurrent-writes.ts";
 import { ZERO_DIGEST } from "../../core/group/digest.ts";

@@ -1,7 +1,7 @@
 // What a client knows about one write beside its event.
 import type { Actor, Dot, HybridTime } from "@coppice/crdt";
 import type { GroupSnapshot } from "@coppice/storage";
-import { NUMBERS } from "../../core/group/actor-layout.ts";
+import { NUMBERS } from "../common/actor-numbering.ts";
 import type { StoredWrite } from "./set-aside-writes.ts";
 
 /**

@@ -1,28 +1,21 @@
 /**
- * What the 32 digits of an actor mean. No other file reads or writes a part of them, except for `actorNode`.
+ * What the 32 digits of an actor mean. Only this file, `actorNode` and `client/common/actor-numbering.ts` read or write a part of them.
  *
- * | digits   | a member's actor | a client's actor | rebased events | events rebased by a release |
- * |----------|------------------|------------------|----------------|-----------------------------|
- * | 0 to 15  | the node         | the node         | the node       | the node                    |
- * | 16 to 19 | the process      | the mark `c011`  | random         | 24 to 27 of the original    |
- * | 20       | the process      | the mark `e`     | the number     | 28 of the original          |
- * | 21 to 23 | the process      | random           | the number     | 29 to 31 of the original    |
- * | 24 to 31 | random           | random           | the number     | random                      |
- *
- * After omitted writes, the two low bits of digit 19 of rebased events are the mark of that gap; see `gaps.ts`.
- * Digits 20 to 31 are the actor's number, from which the ids of a client's writes are counted; see `write-ids.ts`. The epoch is
- * not among the digits: added to the number, it would give two writes one id. A process draws another actor for each epoch.
+ * | digits   | a member's actor | a client's actor |
+ * |----------|------------------|------------------|
+ * | 0 to 15  | the node         | the node         |
+ * | 16 to 20 | the process      | the mark `c011e` |
+ * | 21 to 23 | the process      | random           |
+ * | 24 to 31 | random           | random           |
  */
-import { type Actor, actorNode } from "@coppice/crdt";
+import type { Actor } from "@coppice/crdt";
 
 const MARK = "c011e";
-const OWN_AT = 16;
-const NUMBER_AT = 20;
-const RANDOM_AT = 24;
-/** How many numbers an actor can have. */
-export const NUMBERS: number = 2 ** 48;
+export const OWN_AT = 16;
+export const RANDOM_AT = 24;
 
-function withDigits(actor: Actor, digits: string): Actor {
+/** Replaces the digits that follow those of the node. */
+export function withDigits(actor: Actor, digits: string): Actor {
   return (actor.slice(0, OWN_AT) + digits + actor.slice(OWN_AT + digits.length)) as Actor;
 }
 
@@ -50,31 +43,4 @@ export function markProcess(actor: Actor, incarnation: string): Actor {
 
 export function processOf(actor: Actor): string {
   return actor.slice(OWN_AT, RANDOM_AT);
-}
-
-export function actorNumber(actor: Actor): number {
-  return Number.parseInt(actor.slice(NUMBER_AT), 16);
-}
-
-/** An actor for rebased events, whose first event has the number `first`. It never looks like that of an original. */
-export function copyActor(fresh: Actor, first: number, gapMark?: number): Actor {
-  const number = ((first + NUMBERS - 1) % NUMBERS).toString(16).padStart(12, "0");
-  const random = Number.parseInt(fresh.slice(-1), 16);
-  const digit = gapMark === undefined ? random : (random & ~3) | gapMark;
-  const actor = (actorNode(fresh) + fresh.slice(OWN_AT - NUMBER_AT, -1) + digit.toString(16) + number) as Actor;
-  return isRecounting(actor) ? withDigits(actor, "0") : actor;
-}
-
-export function gapMarkOf(copy: Actor): number {
-  return Number.parseInt(copy[NUMBER_AT - 1] as string, 16) & 3;
-}
-
-/** The actor that numbers the writes which a node takes over from its former id, the same on every copy of the storage. */
-export function heirActor(fresh: Actor, formerNode: string): Actor {
-  return withDigits(fresh, formerNode);
-}
-
-/** How the actors begin under which a release up to 0.2.0 has rebased events of `origin`. */
-export function successorPrefix(origin: Actor): string {
-  return actorNode(origin) + origin.slice(RANDOM_AT);
 }

@@ -69,7 +69,7 @@ export class GroupEngine extends GroupState {
   #received: { readonly version: number; readonly body: Uint8Array } | undefined;
   #pending: PendingBuffer = NOTHING_PENDING;
   declare readonly recent: RecentRuns;
-  declare readonly unacknowledged: Unacknowledged;
+  readonly unacknowledged: Unacknowledged;
   readonly #changes = new ChangedKeys();
   /** Bytes of the states and events that were applied since it was loaded. */
   appliedBytes = 0;

@@ -10,8 +10,10 @@ import { Selections } from "../directory/selections.ts";
 
 const NONE: ReadonlySet<number> = new Set();
 
-/** What a client adds to the selecting of groups. */
-export interface ClientRestrictions {
+/** What a role may add to the selecting of groups, where its peer decides what it gets. A member adds nothing. */
+export interface SelectionRules {
+  /** A prefix was selected. */
+  addedPrefix(prefix: string): void;
   /** Whether a selected group takes no part, because the server does not give it. */
   excludes(key: string): boolean;
   /** Whether a single group stays selected although nobody has it open. */
@@ -19,7 +21,7 @@ export interface ClientRestrictions {
   released(selection: string): void;
   /** Whether the group's vector must not be sent now. */
   withholds(group: Group): boolean;
-  /** The server has the same events of a loaded group. */
+  /** The server's sum has the same events of a loaded group. That confirms none: only the answer about the group does. */
   equal(group: Group): void;
   /** The server has an own run. */
   confirmed(group: Group, run: Run): void;
@@ -36,7 +38,7 @@ export class OwnSelection {
   readonly #standing: Set<string> | undefined;
   readonly selections: Selections = new Selections();
   readonly #wake: () => void;
-  #client: ClientRestrictions | undefined;
+  #rules: SelectionRules | undefined;
 
   constructor(peers: PeerTable, standing: readonly string[] | undefined, wake: () => void) {
     this.#peers = peers;
@@ -50,28 +52,18 @@ export class OwnSelection {
     return this.#standing !== undefined;
   }
 
-  /** Makes this the selection of a client. */
-  restrict(client: ClientRestrictions): void {
-    this.#client = client;
-    for (const prefix of this.selections.prefixes) this.#addTop(prefix);
+  restrict(rules: SelectionRules): void {
+    this.#rules = rules;
+    for (const prefix of this.selections.prefixes) rules.addedPrefix(prefix);
   }
 
-  /** See `OwnWrites.hidesEpoch`. */
+  /** See `SelectionRules.withholds`. */
   withholds(group: Group): boolean {
-    return this.#client?.withholds(group) === true;
-  }
-
-  get isOfClient(): boolean {
-    return this.#client !== undefined;
-  }
-
-  /** Of a prefix a client gets what rules cover. The group of that very id may be its own by a decision. */
-  #addTop(prefix: string): void {
-    if (this.isOfClient && prefix !== "t") this.add(`${prefix}!`);
+    return this.#rules?.withholds(group) === true;
   }
 
   replicates(key: string): boolean {
-    return !this.isPartial || (this.selections.covers(key) && this.#client?.excludes(key) !== true);
+    return !this.isPartial || (this.selections.covers(key) && this.#rules?.excludes(key) !== true);
   }
 
   /** Selects a group in whose journal own writes were found that may be nowhere else; true when it was not selected. */
@@ -88,7 +80,7 @@ export class OwnSelection {
 
   /** A peer has told that it has these events of a group. One that may let go of the group itself does not count. */
   heard(peer: Peer, group: Group, vector: VersionVector): void {
-    const confirmed = (run: Run): void => this.#client?.confirmed(group, run);
+    const confirmed = (run: Run): void => this.#rules?.confirmed(group, run);
     if (peer.isPartial || group.engine?.unacknowledged.acknowledge(vector, confirmed) !== true) return;
     // What was journalled once more behind the last snapshot goes with the next.
     group.snapshotVersion = -1;
@@ -108,8 +100,7 @@ export class OwnSelection {
     for (const group of active) {
       const { hash } = group;
       if (hash < from || hash > to || except.has(hash) || !covers(group)) continue;
-      // A client is the only one to have its events as such, so it waits for the answer about each group.
-      if (this.#client !== undefined) this.#client.equal(group);
+      if (this.#rules !== undefined) this.#rules.equal(group);
       // The sum does not hold a write that still waits for its commit.
       else if (group.engine?.incarnation.hasUnpublished !== true) this.heard(peer, group, group.vector);
     }
@@ -120,15 +111,15 @@ export class OwnSelection {
     if (!this.isPartial || this.selections.has(selection)) return false;
     this.selections.add(selection);
     this.#tellAll(selection);
-    if (this.selections.prefixes.has(selection)) this.#addTop(selection);
+    if (this.selections.prefixes.has(selection)) this.#rules?.addedPrefix(selection);
     return true;
   }
 
   /** Lets go of a selection, unless it is pinned; whether it did. */
   delete(selection: string): boolean {
-    if (this.selections.groups.has(selection) && this.#client?.keeps(selection) === true) return false;
+    if (this.selections.groups.has(selection) && this.#rules?.keeps(selection) === true) return false;
     if (this.#standing?.has(selection) !== false || !this.selections.delete(selection)) return false;
-    this.#client?.released(selection);
+    this.#rules?.released(selection);
     this.#tellAll(selection);
     return true;
   }

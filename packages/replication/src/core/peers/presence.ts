@@ -180,9 +180,3 @@ function isFull(entries: ReadonlyMap<PeerId, Entry>): boolean {
   const living = [...entries.values()].filter(({ state }) => state.length > 0).length;
   return living >= ORIGINS_MAX || entries.size >= 2 * ORIGINS_MAX;
 }
-
-/** The entries of one group, by origin. Only a server needs them. */
-export function entriesIn(table: PresenceTable, core: CoreEnvironment, key: string): (readonly [PeerId, Own])[] {
-  const group = table.own.size > 0 ? core.groups.get(key) : undefined;
-  return [...(table.received.get(key)?.entries ?? []), ...((group && table.own.get(group)) ?? [])];
-}

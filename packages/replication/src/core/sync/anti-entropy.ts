@@ -25,7 +25,7 @@ import { Requests } from "./requests.ts";
 import { CELL_WORDS, type Difference } from "../wire/sketch.ts";
 import type { Section } from "../directory/section.ts";
 import { LargeStates } from "./large-states.ts";
-import { type Sections, clientSections } from "./sections.ts";
+import type { Sections } from "./sections.ts";
 import { encodeVector } from "./short-vectors.ts";
 import { MissingGroups } from "./missing-groups.ts";
 
@@ -44,14 +44,13 @@ export class AntiEntropy {
   declare readonly requests: Requests;
   declare readonly missing: MissingGroups;
   readonly #large: LargeStates;
-  /** `MemberProtocol` replaces it. */
+  /** A role that has peers sets it. */
   declare sections: Sections;
 
   constructor(core: CoreEnvironment, admission: Admission, responder: () => Responder | undefined) {
     this.#responder = responder;
     this.#core = core;
     this.#admission = admission;
-    this.sections = clientSections(core);
     this.requests = new Requests(core, (peer, group) => {
       const restored = peer.requests.restored.get(group.key)?.group;
       if (restored !== undefined && restored.epoch > group.epoch) this.#askWhole(peer, group, restored);
@@ -130,10 +129,10 @@ export class AntiEntropy {
   /** Asks a peer for what may be missing of the groups that differ, and tells it of those that only this node has. */
   #inquire(peer: Peer, section: Section, { hashes, onlyHere }: Difference): void {
     const unknown: number[] = [];
-    // A server takes no offers: its client asks about these groups, too.
-    const { isOfClient } = this.#core.selection;
+    // A node without a responder makes no offers, so it asks about these groups, too.
+    const offers = this.#responder() !== undefined;
     for (const hash of hashes) {
-      if (onlyHere.has(hash) && !isOfClient) continue;
+      if (onlyHere.has(hash) && offers) continue;
       const groups = this.inSection(section, hash);
       if (groups.length === 0) unknown.push(hash);
       for (const group of groups) {

@@ -18,14 +18,6 @@ export interface Sections {
   trimSketches?(sketches: Map<string, PeerSketch>): void;
 }
 
-/** A client compares only what it has selected. */
-export function clientSections(core: CoreEnvironment): Sections {
-  return {
-    of: (peer) => [selectedSection(core, peer)],
-    get: (peer, name) => (name === SELECTION ? selectedSection(core, peer) : undefined),
-  };
-}
-
 export class MemberSections implements Sections {
   readonly #core: CoreEnvironment;
   readonly #sums: DomainSums;
@@ -80,13 +72,9 @@ function selectedSection(
   peer: Peer,
   selected: Pick<Selections, "groups" | "prefixes"> = selection.selections,
 ): Section {
-  const covers: Section["covers"] = (group) =>
-    // A server leaves out what it has not decided yet.
-    selection.replicates(group.key) &&
-    peer.replicates(group) &&
-    !(selection.isOfClient && peer.unanswered.has(group.key));
+  const covers: Section["covers"] = (group) => selection.replicates(group.key) && peer.replicates(group);
   // A client is not told which groups once existed. A member must know, because it may be the only path between two others.
-  const hasTombstones = !selection.isOfClient && peer.compared === undefined && peer.features.has("tombstones");
+  const hasTombstones = peer.compared === undefined && peer.features.has("tombstones");
   const index = groups.selected(SELECTION, selected, (key, domain) => covers({ key, domain }), hasTombstones);
   return { name: SELECTION, index, covers };
 }

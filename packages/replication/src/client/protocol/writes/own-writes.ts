@@ -4,7 +4,7 @@ import { encodeGroupId, formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../../../core/directory/group.ts";
 import { eventsOfAll, prefixOf } from "../../../core/events/run-parts.ts";
 import { Run } from "../../../core/events/run.ts";
-import { successorPrefix } from "../../../core/group/actor-layout.ts";
+import { successorPrefix } from "../../common/actor-numbering.ts";
 import type { Rebase } from "../../rebase/rebase.ts";
 import { spansRestore } from "../../../core/group/restored-epoch.ts";
 import { compareLife, rootOf } from "../../../core/group/subdocument-ids.ts";

@@ -8,6 +8,7 @@ import { NO_POINT } from "../../../core/sync/member-reads.ts";
 import { encodeMessage } from "../../../core/wire/message-codec.ts";
 import type { PointMessage } from "../../../core/wire/messages.ts";
 import type { OwnLevels } from "../../../core/own-levels.ts";
+import { asProvisional } from "../../rebase/provisional-engine.ts";
 import type { ClientCore } from "../client-core.ts";
 import type { ServerClock } from "../server-clock.ts";
 import { confirmedVector, lostRuns } from "./confirmed-runs.ts";
@@ -94,7 +95,8 @@ export class Retention {
    * first: `again` is then called to request another answer.
    */
   takeBack(group: Group, theirs: VersionVector, mayWrite: boolean, again: () => void): readonly Run[] | undefined {
-    const { key, engine } = group;
+    const { key } = group;
+    const engine = asProvisional(group.engine);
     const { outbox } = this.#link;
     const present = outbox.record.user;
     // Nobody knows whose the runs are that a server without names of users has confirmed. Those of another user wait for

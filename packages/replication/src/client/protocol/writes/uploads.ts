@@ -9,6 +9,7 @@ import type { SyncParts } from "../../../core/sync/sync-parts.ts";
 import { encodeMessage } from "../../../core/wire/message-codec.ts";
 import type { Events, Vector } from "../../../core/wire/messages.ts";
 import { messageHeadBytes } from "../../rebase/message-sizes.ts";
+import { type ProvisionalEngine, asProvisional } from "../../rebase/provisional-engine.ts";
 import type { ClientCore } from "../client-core.ts";
 import type { Authors } from "./authors.ts";
 import { type Bundle, Bundles, type BundlesEnvironment } from "./bundles.ts";
@@ -176,7 +177,7 @@ export class Uploads {
 
   /** Returns false if the group waits for room on the link, or for the outbox. */
   #send(group: Group): boolean {
-    const [engine, server, begun] = [group.engine, this.#environment.recipient(group), this.#of(group)];
+    const [engine, server, begun] = [asProvisional(group.engine), this.#environment.recipient(group), this.#of(group)];
     if (begun !== undefined) begun.waiting = undefined;
     if (engine === undefined || server === undefined || engine.unacknowledged.isEmpty) return true;
     if (!hasRoom(server)) return false;
@@ -256,7 +257,7 @@ export class Uploads {
   }
 
   /** The runs that fill the window, or a message if they must count together with a deletion. */
-  #next(server: Peer, group: Group, engine: GroupEngine, upload: Upload): Run[] {
+  #next(server: Peer, group: Group, engine: ProvisionalEngine, upload: Upload): Run[] {
     const { unacknowledged } = engine;
     const newest = unacknowledged.runs.at(-1) as Run;
     // Otherwise the server would accept the older runs with their wrong times, and the newer ones would precede them.
