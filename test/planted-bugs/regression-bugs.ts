@@ -15,8 +15,8 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
   {
     name: "a row counts as lost although a write has found it",
     file: `${REBASE}/row-differences.js`,
-    find: "this.#markFound(key);\n        for ",
-    replace: ";\n        for ",
+    find: "of write.rows)\n            this.#markFound(key);",
+    replace: "of write.rows);",
     oracle: "delivery",
   },
   {

@@ -529,14 +529,14 @@ const BUGS = [
     name: "rebase: an update reaches a row that has stayed",
     tests: ["rebase/omissions"],
     file: "rebase/row-differences.ts",
-    from: "isPart || hasStayed",
-    to: "isPart",
+    from: "doesMore || hasStayed",
+    to: "doesMore",
   },
   {
     name: "rebase: a move carries the credit of an omitted transfer",
     tests: ["rebase/omissions"],
     file: "rebase/row-differences.ts",
-    from: "!isPart || isMove(intent)",
+    from: "!doesMore || isMove(intent)",
     to: "true",
   },
   {

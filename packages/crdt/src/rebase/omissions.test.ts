@@ -120,6 +120,25 @@ describe("a replacement of all rows", () => {
   });
 });
 
+describe("a write that counts", () => {
+  test("brings an absent row back", () => {
+    const insertion = refused(asPart(put("x")));
+    expect(lastOutcome(insertion, put("x", "again"), update("x"))).toBe("counts");
+    expect(lastOutcome(insertion, update("x"))).toBe("aside");
+  });
+
+  test("keeps the merged fields of an undeleted row, which no move may carry", () => {
+    const later = [put("a"), moveWithStock("a", "x", 0)];
+    expect(lastOutcome(refused(remove("a")), ...later)).toBe("aside");
+    expect(lastOutcome(remove("a"), ...later)).toBe("counts");
+  });
+
+  test("takes over the initial values only once", () => {
+    const { rows } = rebase(refused(together(put("x"), add("x", 5))), update("x"), update("x", "again"));
+    expect(rows["x"]).toEqual({ text: "again", stock: 5 });
+  });
+});
+
 describe("a returning row", () => {
   test("is absent after a write that the server has not judged", () => {
     const failedElsewhere = noted(asPart(update("x")), { omit: "aside" });

@@ -65,6 +65,7 @@ export class NestedOmissions implements KernelOmissions {
     if (this.#differences.isAffectedByCopies) this.#differences.counts(rowWriteOf(this.#read(event), intent));
   }
 
+  /** The rules are `#keepRemovals` and those of `RowDifferences.setAside`. */
   setAside(event: WrittenEvent, intent: Intent): void {
     const decoded = this.#read(event);
     this.#keepRemovals(decoded);

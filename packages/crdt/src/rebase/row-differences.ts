@@ -81,14 +81,38 @@ export class RowDifferences {
   }
 
   /** Records a write that has its effect in the new state. */
-  counts({ rows, intent, deleted, inserted, whole }: RowWrite): void {
+  counts(write: RowWrite): void {
+    this.#settleRows(write);
+    this.#noteReplacedRows(write);
+    this.#endCorrections(write);
+    for (const { key } of write.rows) this.#markFound(key);
+  }
+
+  /**
+   * A row that is deleted, or written as a whole, is again where the writer saw it.
+   *
+   * Example: insert x in a transaction of two groups (refused); put x. An update of x counts.
+   */
+  #settleRows({ deleted, whole }: RowWrite): void {
     for (const key of deleted) {
       this.#undeleted.delete(key);
       this.#insertions.delete(key);
     }
     for (const key of whole) this.#absent.delete(key);
-    for (const key of intent.undoes ? [] : inserted) if (this.#undeleted.has(key)) this.#changed.add(key);
-    for (const { key } of rows) this.#markFound(key);
+  }
+
+  /**
+   * An insertion onto an undeleted row keeps the merged fields of that row, which the writer did not see.
+   *
+   * Example: delete a (refused); insert a. No move may carry the stock of a.
+   */
+  #noteReplacedRows({ intent, inserted }: RowWrite): void {
+    if (intent.undoes) return;
+    for (const key of inserted) if (this.#undeleted.has(key)) this.#changed.add(key);
+  }
+
+  /** Example: insert x with a stock of 5 (refused); update x; update x. Only the first update brings the stock. */
+  #endCorrections({ rows }: RowWrite): void {
     for (const { key } of rows) if (this.#insertions.has(key)) this.#insertions.set(key, undefined);
   }
 
@@ -185,11 +209,11 @@ export class RowDifferences {
   #noteInsertions(write: RowWrite): void {
     const overwriting = write.rows.filter(({ details }) => details.seqs.length > 0);
     const overwritten = keysWith(overwriting, "insert");
-    const isPart = write.intent.parts !== undefined || write.rows.some(({ key }) => !write.inserted.has(key));
+    const doesMore = write.intent.parts !== undefined || write.rows.some(({ key }) => !write.inserted.has(key));
     for (const key of write.inserted) {
       const isTaken = this.#isTaken(key);
       const hasStayed = overwritten.has(key) || this.#undeleted.has(key);
-      const insertion: Insertion = { key, isTaken, hasStayed, isPart };
+      const insertion: Insertion = { key, isTaken, hasStayed, doesMore };
       this.#judgeInitialValues(insertion, write);
       this.#keepForCorrection(insertion, write);
       this.#noteAbsence(insertion, write);
@@ -207,9 +231,9 @@ export class RowDifferences {
    *
    * Example: subtract 5 from a and insert x with a stock of 5 in one transaction (refused); put x. No move may carry that stock.
    */
-  #judgeInitialValues({ key, isTaken, hasStayed, isPart }: Insertion, { intent }: RowWrite): void {
+  #judgeInitialValues({ key, isTaken, hasStayed, doesMore }: Insertion, { intent }: RowWrite): void {
     if (isTaken || hasStayed) this.#changed.add(key);
-    else if (!isPart || isMove(intent)) this.#changed.delete(key);
+    else if (!doesMore || isMove(intent)) this.#changed.delete(key);
   }
 
   /**
@@ -228,9 +252,9 @@ export class RowDifferences {
    * Example: delete a; insert a (both refused). An update of a is set aside, because it would reach the old row. A put counts,
    * because it replaces that row as the insertion would have.
    */
-  #noteAbsence({ key, isTaken, hasStayed, isPart }: Insertion, { intent }: RowWrite): void {
+  #noteAbsence({ key, isTaken, hasStayed, doesMore }: Insertion, { intent }: RowWrite): void {
     if (isTaken || isMove(intent)) this.#absent.set(key, "reserved");
-    else if (intent.isForeign || isPart || hasStayed) this.#absent.set(key, "missing");
+    else if (intent.isForeign || doesMore || hasStayed) this.#absent.set(key, "missing");
   }
 }
 
@@ -242,7 +266,7 @@ interface Insertion {
   /** The key still has a row that the writer has deleted. */
   readonly hasStayed: boolean;
   /** The transaction also writes to another group, or to rows that it does not insert. */
-  readonly isPart: boolean;
+  readonly doesMore: boolean;
 }
 
 /**

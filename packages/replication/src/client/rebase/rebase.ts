@@ -337,7 +337,8 @@ export class Rebase {
     const aside: WriteNote = { omit: "aside", reason };
     // The events of a condensed document return as one difference; see `#addDifference`.
     if (isBarred || wasOmitted || this.#request.condenseTo !== undefined) return aside;
-    const refunded = this.#refunded(event, note);
+    const missing = this.#missingNeeds(note);
+    const refunded = missing.length === 0 ? [] : this.#refunds(event, missing, note);
     if (refunded === undefined || this.#restoresSetAside(event)) return aside;
     const isKept = !isUnfit && !context.outdated?.size && this.#keep(event);
     if (!isKept && !this.#rewrite(event, context, refunded)) return aside;
@@ -377,7 +378,7 @@ export class Rebase {
    * If a forgotten rebase has omitted a write that it could have copied, the server has refused that write. Of a transaction, it may
    * have refused another part. The copy that is tried here is rolled back.
    *
-   * Example: a restored device has writes 1 and 2, and the server has only a copy of 2.
+   * Example: a restored device has writes 1 and 2, and the server has only a copy of 2. Write 1 is taken for refused.
    */
   #wasRefused({ event, note, context, isBarred, wasOmitted }: Candidate): boolean {
     return wasOmitted && !isBarred && !note?.parts && this.#rewrite(event, context, []);
@@ -491,12 +492,20 @@ export class Rebase {
   }
 
   /**
-   * Undefined if an event lacks a write that it needs. An undo of several increments may lack some: its copy adds those first, so
-   * that it takes back only the others. Returns them.
+   * The writes that a write needs, and that the result lacks. They set it aside, unless `#refunds` makes up for them.
+   *
+   * Example: a large paste is divided into two events, and the server refuses the first. The second is set aside.
    */
-  #refunded(event: RunEvent, { needs = [], undoes = [] }: Dependencies = {}): Omitted[] | undefined {
-    const missing = [...needs, ...undoes].filter((needed) => !this.#find(needed) || this.#noteOf(needed)?.trace);
-    if (missing.length === 0) return [];
+  #missingNeeds({ needs = [], undoes = [] }: Dependencies = {}): Dot[] {
+    return [...needs, ...undoes].filter((needed) => !this.#find(needed) || this.#noteOf(needed)?.trace);
+  }
+
+  /**
+   * An undo of several increments may lack some. Returns those, or undefined for any other write.
+   *
+   * Example: a user adds 2 and 3 and undoes both, and the 3 is refused. The copy of the undo first adds 3, so it takes back only 2.
+   */
+  #refunds(event: RunEvent, missing: readonly Dot[], { undoes = [] }: Dependencies = {}): Omitted[] | undefined {
     const onlyAdds = (each: RunEvent): unknown => this.#rebaser?.onlyAdds?.(each.delta, each);
     const open = missing.filter((needed) => !this.#noteOf(needed)?.isRefunded).map(writeNumber);
     if (missing.length >= undoes.length || !onlyAdds(event)) return undefined;

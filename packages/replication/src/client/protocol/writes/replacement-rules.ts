@@ -65,7 +65,7 @@ export function rule(situation: Situation): Ruling {
     movesAside,
     obstacle: obstacleOf(situation),
     isFinal: isFinalForTabs(situation, areOwn, holds),
-    keepsEdits: holds || tabsKeepEdits(situation, areOwn),
+    keepsEdits: holds || (tabsDropEdits(situation, areOwn) ? false : undefined),
   };
 }
 
@@ -139,13 +139,13 @@ function isFinalForTabs({ group, rebase }: Situation, areOwn: boolean, holds: bo
 }
 
 /**
- * For a document that holds no edits here: false if those of the tabs must not hold any either, and undefined to leave that to them.
+ * For a document that holds no edits here: whether those of the tabs must not hold any either. Otherwise each tab decides.
  *
  * Example: a frozen tab hears of a rebase only after its user has become a reader. It then holds what was typed in it.
  */
-function tabsKeepEdits({ group, rebase }: Situation, areOwn: boolean): false | undefined {
+function tabsDropEdits({ group, rebase }: Situation, areOwn: boolean): boolean {
   const hasDroppedBefore = asProvisional(group.engine)?.keepsEdits === false;
-  return rebase !== undefined && areOwn && !hasDroppedBefore ? undefined : false;
+  return rebase === undefined || !areOwn || hasDroppedBefore;
 }
 
 /** The unconfirmed writes that the server does not hold. */
