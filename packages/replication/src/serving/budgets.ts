@@ -1,4 +1,4 @@
-// What the core asks about accounts. The implementation is in `member/accounts/`, which pages do not load.
+// What a server asks about accounts. The implementation is in `accounts/`, which pages do not load.
 import type { Run } from "../core/events/run.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import type { User } from "../access/permissions/rules.ts";

@@ -47,7 +47,7 @@ export interface RowIntent {
   readonly spares?: true | undefined;
 }
 
-/** A transaction has one write in each of its groups. These are its parts, which count together or not at all; see `bundles.ts`. */
+/** A transaction has one write in each of its groups. These are its parts, which count together or not at all; see `Bundles`. */
 interface OfPart {
   /** All parts. Of a large transaction only the first part lists all, and the others list the first. */
   readonly parts?: readonly Part[];
@@ -100,7 +100,7 @@ interface OfVoidWrite {
 
 /** What decides about the later writes that build on a write which is set aside. */
 export interface OfSetAsideWrite {
-  /** The server has objected to this very event, so that an update may correct it. */
+  /** The server has judged this very event, so it had the rows that the event changes. */
   readonly isRefused?: boolean;
   /** Another user has made it. */
   readonly isForeign?: boolean | undefined;

@@ -72,6 +72,9 @@ interface Barrier {
  * leave the node only after the commit that holds them. What changes meanwhile goes into the next commit (group
  * commit). Where a domain publishes at once its events go ahead; states, vectors and acknowledgements wait as ever.
  *
+ * Replicas would converge without that order. It keeps peers from having a write that its author has lost in a crash, which a program
+ * that resumes from a stored position would then make again.
+ *
  * Commits are numbered, and a *ticket* is the number of the commit that holds a change. For example, two writes are made while commit 7
  * is under way. Both get ticket 8. When commit 8 has succeeded, their events go to the peers, and their promises resolve.
  *

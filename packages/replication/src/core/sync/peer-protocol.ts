@@ -80,7 +80,6 @@ export class PeerProtocol {
   readonly #core: CoreEnvironment;
   readonly #peers: PeerTable;
   readonly #environment: PeerProtocolEnvironment;
-  /** By peer, the latest linked last. */
   /** Groups of which it was said that a message was too large. */
   readonly #toldTooLarge = new Set<string>();
   /** By group key: a program may open thousands of groups at once. */

@@ -53,7 +53,7 @@
  * Who replicates single groups names no domain in its hello, and selects them one by one. `sums`, `list`, `sketch` and
  * `more` are then about all groups that both replicate, as one domain of the name "".
  *
- * On the link of a client (`core/access`) three messages mean more. The hash of a heartbeat is the number of `access`,
+ * On the link of a client, three messages mean more. The hash of a heartbeat is the number of `access`,
  * `levels` and `credential` messages sent so far. The server's `sums` that is no reply says: compare again.
  * A request in epoch 0 asks for the whole state.
  */
