@@ -1,6 +1,5 @@
-import { createRequire } from "node:module";
 import { availableParallelism } from "node:os";
-import { relative, sep } from "node:path";
+import { dirname, relative, resolve, sep } from "node:path";
 import { type Plugin, defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { isDeepFile, testFiles } from "./scripts/named-tests.mjs";
@@ -10,18 +9,19 @@ const depth = process.env["COPPICE_TEST_DEPTH"];
 const isQuick = depth === "quick";
 const isFull = depth === "full";
 
-// After a build, a test gets the packages that it imports by name from `dist`, which Node.js loads much faster than vitest loads
-// sources. Otherwise it gets their sources, so a stale build is never what gets tested. Processes that tests start always run a build.
+// After a build, a test gets the packages' modules from `dist`, which Node.js loads and runs much faster than vitest does sources.
+// Otherwise it gets their sources, so a stale build is never what gets tested. Processes that tests start always run a build.
 const DIST = /\/packages\/[^/]+\/dist\//;
+const SOURCE = /(\/packages\/[^/]+)\/src\/(.*)(?<!\.test|\.test-support)\.ts$/;
 
-/** Leads a source file's imports such as `#platform` to sources, or its package would be loaded twice. */
-const ownSources: Plugin = {
-  name: "own-sources",
+/** Leads a test's import of a source file to what the compiler has made of it. */
+const builtModules: Plugin = {
+  name: "built-modules",
   enforce: "pre",
   resolveId(id, importer) {
-    if (!id.startsWith("#") || importer?.includes("/src/") !== true || importer.includes("/node_modules/")) return null;
-    const built = createRequire(importer).resolve(id).replaceAll(sep, "/");
-    return built.replace(/(.*)\/dist\/(.*)\.js$/, "$1/src/$2.ts");
+    if (!id.startsWith(".") || importer === undefined) return null;
+    const path = resolve(dirname(importer), id).replaceAll(sep, "/");
+    return SOURCE.test(path) ? path.replace(SOURCE, "$1/dist/$2.js") : null;
   },
 };
 
@@ -29,7 +29,14 @@ const ownSources: Plugin = {
 const TEST_TIMEOUT_MS = 180_000;
 const POLL_TIMEOUT_MS = 60_000;
 
-/** Each gets a process of its own: they replace modules, change global state, or use clients that redial after their end. */
+/** These replace modules, which vitest can do only in sources. Each gets a process of its own. */
+const MOCKING = [
+  "packages/replication/src/libp2p/certificate.test.ts",
+  "packages/storage/src/backends/level/indexed-db.test.ts",
+  "packages/storage/src/backends/sqlite/sqlite.test.ts",
+];
+
+/** Each gets a process of its own: they change global state, or use clients that redial after their end. */
 const ISOLATED = [
   "packages/replication/src/node/large-groups.test.ts",
   "packages/replication/src/tabs/tabs.test.ts",
@@ -39,11 +46,8 @@ const ISOLATED = [
   "test/restores/*.test.ts",
   "test/docs/docstring-examples.test.ts",
   "packages/replication/src/node/misuse.test.ts",
-  "packages/replication/src/libp2p/certificate.test.ts",
   "packages/replication/src/libp2p/dialler.test.ts",
-  "packages/storage/src/backends/level/indexed-db.test.ts",
   "packages/storage/src/backends/registry/registry.test.ts",
-  "packages/storage/src/backends/sqlite/sqlite.test.ts",
   "packages/storage/src/platform/platform-browser.test.ts",
   "packages/server/src/http/routes/automerge.test.ts",
   "packages/server/src/http/routes/yjs-idle.test.ts",
@@ -115,12 +119,12 @@ class LongestFirst extends BaseSequencer {
 
 function project(name: string, include: string[], isolate: boolean, setupFiles: string[] = []) {
   // The setup files replace source modules.
-  const isBuilt = depth !== undefined && setupFiles.length === 0;
+  const isBuilt = depth !== undefined && setupFiles.length === 0 && include !== MOCKING;
   const conditions = ["node", "development|production"];
   if (!isBuilt) conditions.push("@coppice/source");
   if (include !== UNBUNDLED) conditions.push("module");
   return {
-    plugins: isBuilt ? [ownSources] : [],
+    plugins: isBuilt ? [builtModules] : [],
     resolve: { conditions },
     ssr: { resolve: { conditions, externalConditions: ["node"] } },
     test: {
@@ -128,7 +132,7 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
       include,
       exclude: [
         "**/{node_modules,dist,.tsbuild}/**",
-        ...(isolate ? [] : [...ISOLATED, ...UNBUNDLED]),
+        ...(isolate ? [] : [...ISOLATED, ...MOCKING, ...UNBUNDLED]),
         ...UNLOADED,
         ...(isQuick || include === REAL ? [] : REAL),
       ],
@@ -176,6 +180,7 @@ export default defineConfig({
       // Files share processes, since importing the packages takes longer than the tests of most files.
       project("shared", ["{packages,test,examples,bench}/**/*.test.ts", "scripts/**/*.test.mjs"], false),
       project("isolated", ISOLATED, true),
+      project("mocking", MOCKING, true),
       project("unbundled", UNBUNDLED, true),
       ...(isQuick ? [] : DEEP_PROJECTS),
       ...(isFull ? FULL_PROJECTS : []),
