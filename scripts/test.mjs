@@ -26,7 +26,8 @@ const checks = await runChecks(names.length > 0 ? "types" : undefined);
 
 console.log("\nTests");
 // A quick run starts too few processes to repay the bundling, and a build with errors may not bundle.
-const command = depth === "quick" || checks.failed.length > 0 ? undefined : await bundleCommand(root);
+const isBundled = depth !== "quick" && !checks.failed.includes("types");
+const command = isBundled ? await bundleCommand(root, { withDependencies: depth === "deep" }) : undefined;
 const folder = mkdtempSync(join(tmpdir(), "coppice-test-"));
 let tests;
 try {
