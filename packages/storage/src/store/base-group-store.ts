@@ -336,6 +336,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
       // A power cut could otherwise leave an end without the records before it. A buffer is saved in order.
       if (planner.hasEnds && !this.backend.isBuffered) await this.backend.sync();
       if (planner.parts.length > 0) await writeParts(this.engine, planner.parts);
+      if (planner.forgotten.length > 0) await this.engine.inventory?.remove(planner.forgotten, this.backend);
       await this.engine.write(planner.ops, { sync });
     } catch (error) {
       // What reached the disk is unknown, so nothing that was known of these groups holds.

@@ -43,7 +43,9 @@ export class CommitPlanner {
   /** Groups with leftovers of lower epochs. */
   readonly sweeps: string[] = [];
   /** What began an epoch of its group. */
-  readonly begun: BegunEpoch[] = [];
+  begun: BegunEpoch[] = [];
+  /** The keys of the stored groups whose copies are removed. */
+  readonly forgotten: string[] = [];
   /** How many more groups have a journal behind their newest record than before. */
   tails = 0;
   /** Whether the operations store the end of a journal. */
@@ -131,6 +133,9 @@ export class CommitPlanner {
   /** Removes all there is of a group but what was moved aside. */
   #forget({ key, state }: PackedGroup): void {
     if (state.epoch === 0) return;
+    // An earlier commit of the same batch may have created the group.
+    if (!this.begun.some(({ group, isNew }) => isNew && group.key === key)) this.forgotten.push(key);
+    this.begun = this.begun.filter(({ group }) => group.key !== key);
     for (const slot of SLOTS) this.ops.push({ op: "del", key: recordKey(key, slot) });
     this.#dropContents(key, state);
     if (hasJournalTail(state)) this.tails--;

@@ -5,7 +5,8 @@
  *     crc key epoch time type
  *
  * CRC-32 of what follows the first space (8 hexadecimal digits), group key, epoch, highest timestamp, and the type's name as
- * `encodeURIComponent` makes it. After a clean stop the last line is `crc = groups`, how many groups it names.
+ * `encodeURIComponent` makes it. After a clean stop the last line is `crc = groups`, how many groups it names. The epoch 0 takes back
+ * the earlier lines of a group whose local copy was removed; version 1 had no such lines.
  *
  * It only ever names groups that are on stable storage: one that a power cut took was never promised, and is not missing.
  */
@@ -37,6 +38,7 @@ export interface InventoryText {
 /** From this many new groups on, they are synced to be listed. */
 const WAITING_MAX = 10_000;
 const TOTAL = "=";
+const REMOVED = { epoch: 0, time: 0, type: "" };
 const TAIL_LENGTH = 64;
 
 export class Inventory {
@@ -55,6 +57,9 @@ export class Inventory {
   #writing: Promise<unknown> = Promise.resolve();
   /** What the text says, once that was asked for. */
   #entries: Promise<ReadonlyMap<string, InventoryEntry>> | undefined;
+  /** The groups of the latest removal, and of all during a comparison, which may see a group's name or its records but not both. */
+  readonly #removed = new Set<string>();
+  #isComparing = false;
 
   constructor(text: SideText | undefined) {
     this.#text = text;
@@ -63,6 +68,7 @@ export class Inventory {
   async open(): Promise<void> {
     this.#waiting = [];
     this.#entries = undefined;
+    this.#removed.clear();
     const tail = (await this.#text?.tail(TAIL_LENGTH)) ?? "";
     this.#isEmpty = tail === "";
     this.#isTorn = tail !== "" && !tail.endsWith("\n");
@@ -91,6 +97,20 @@ export class Inventory {
       this.#waiting.push({ key, epoch, time, type });
       if (isNew && this.#groups !== undefined) this.#groups++;
     }
+  }
+
+  /** Call before the records of these groups are removed, so that a crash in between leaves no name without a group. */
+  async remove(keys: readonly string[], backend: StorageBackend): Promise<void> {
+    if (this.#text === undefined) return;
+    if (!this.#isComparing) this.#removed.clear();
+    // Lines keep their order, so those that wait are written now.
+    if (this.#waiting.length > 0) await backend.sync();
+    for (const key of keys) {
+      this.#removed.add(key);
+      this.#waiting.push({ key, ...REMOVED });
+    }
+    if (this.#groups !== undefined) this.#groups -= keys.length;
+    await this.synced();
   }
 
   /** Takes note of a commit, and syncs the backend when many epochs wait for that. */
@@ -175,7 +195,17 @@ export class Inventory {
 
   /** Adds what it lacks of all stored groups, which are on stable storage; returns what it names that is not stored. */
   async compare(pages: AsyncIterable<SlotsPage>): Promise<readonly InventoryEntry[]> {
+    this.#isComparing = true;
+    try {
+      return await this.#compare(pages);
+    } finally {
+      this.#isComparing = false;
+    }
+  }
+
+  async #compare(pages: AsyncIterable<SlotsPage>): Promise<readonly InventoryEntry[]> {
     const { end } = this;
+    const isKept = ({ key }: InventoryEntry): boolean => !this.#removed.has(key);
     const { entries: named, damaged } = await readInventory(this.#text);
     const entries = new Map(named);
     const lacking: InventoryEntry[] = [];
@@ -193,11 +223,11 @@ export class Inventory {
     }
     this.#hasTotal = false;
     this.#entries = undefined;
-    await this.#append(lacking.map(lineOf).join(""));
+    await this.#append(lacking.filter(isKept).map(lineOf).join(""));
     if (damaged > 0) await this.#mend();
     // What was added meanwhile may have been counted or not.
-    this.#groups = this.end === end ? groups : undefined;
-    return [...entries.values()];
+    this.#groups = this.end === end && lacking.every(isKept) ? groups : undefined;
+    return [...entries.values()].filter(isKept);
   }
 }
 
@@ -218,6 +248,8 @@ export async function readInventory(text: SideText | undefined): Promise<Invento
       damaged++;
     } else if (key === TOTAL) {
       isWhole = entries.size === Number(epoch);
+    } else if (Number(epoch) === REMOVED.epoch) {
+      entries.delete(key);
     } else if ((entries.get(key)?.epoch ?? 0) <= Number(epoch)) {
       entries.set(key, { key, epoch: Number(epoch), time: Number(time), type: decodeURIComponent(type) });
     }

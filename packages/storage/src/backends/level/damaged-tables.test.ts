@@ -5,6 +5,9 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { checkStorage } from "../../maintenance/check.ts";
 import { repairStorage } from "../../maintenance/repair.ts";
 import { collect, meta, openStore, record, snapshot } from "../../store/group-store.test-support.ts";
+import { Inventory, readInventory } from "../../store/inventory.ts";
+import { scanSlots } from "../../store/record-slots.ts";
+import type { GroupStorage } from "../../store/storage-types.ts";
 import { levelStorage } from "./index.ts";
 import { isWholeTable, salvageTable } from "../../platform/level-logs/table-file.ts";
 
@@ -234,6 +237,58 @@ describe("the inventory", () => {
     await store.commit({ created: [meta("b")] });
     await store.close();
     expect((await text(location)).trim().split("\n")).toHaveLength(3);
+  });
+
+  const forget = { forgotten: ["a"] };
+  const REMOVALS: Record<string, [(store: GroupStorage) => Promise<unknown>, string[]]> = {
+    "a listed group": [(store) => store.commit(forget), ["b 1"]],
+    "a group whose newest epoch still waits for its line": [
+      (store) => store.commit({ created: [meta("a", 0, 5)] }).then(() => store.commit(forget)),
+      ["b 1"],
+    ],
+    "a group that is created and removed in one batch": [
+      (store) =>
+        Promise.all([forget, { created: [meta("c")] }, { forgotten: ["c"] }].map((commit) => store.commit(commit))),
+      ["b 1"],
+    ],
+    "a group that returns in an earlier epoch": [
+      (store) => store.commit({ ...forget, created: [meta("a")] }),
+      ["a 1", "b 1"],
+    ],
+  };
+  it.each(Object.entries(REMOVALS))("does not miss %s after its copy was removed", async (name, [remove, left]) => {
+    const location = join(directory, name);
+    const { store, backend } = await openStore(levelStorage(location));
+    await store.commit({ created: [meta("a", 0, 3), meta("b")] }, { sync: true });
+    await remove(store);
+    await store.close();
+    await backend.open();
+    expect(await checkStorage(backend)).toMatchObject({ damaged: 0 });
+    const { entries, isWhole } = await readInventory(backend.inventory);
+    await backend.close();
+    expect([...entries.values()].map(({ key, epoch }) => `${key.slice(1, -1)} ${epoch}`).sort()).toEqual(left);
+    expect(isWhole).toBe(true);
+  });
+
+  it.each(["before", "after"])("ignores a removal %s a comparison has seen the group's records", async (when) => {
+    const { store, backend } = await openStore(levelStorage(join(directory, when)));
+    await store.commit({ created: [meta("a"), meta("b")] });
+    await store.close();
+    await backend.open();
+    const inventory = new Inventory(backend.inventory);
+    await inventory.open();
+    const remove = async (): Promise<void> => {
+      await inventory.remove(["sa!"], backend);
+      await backend.write(["0", "1"].map((slot) => ({ op: "del", key: `csa!${slot}` })));
+    };
+    if (when === "after") await inventory.remove(["sa!"], backend);
+    async function* pages() {
+      if (when === "before") await remove();
+      yield* scanSlots(backend, "", undefined);
+    }
+    expect(await inventory.compare(pages())).toEqual([]);
+    expect([...(await readInventory(backend.inventory)).entries.keys()]).toEqual(["sb!"]);
+    await backend.close();
   });
 
   it("keeps a group known of which both records are damaged, and a deleted one deleted", async () => {
