@@ -79,6 +79,16 @@ test("a write waits for the login, and then for the decision", async () => {
   await expect.poll(first(ann)).toMatchObject({ unsent: 1, waitingFor: "permission", access: "unknown" });
 });
 
+test("a closed group below a pinned prefix waits for nothing", async () => {
+  await using app = new Application();
+  const server = await app.server();
+  await (await server.open(ID, map)).mutate((m) => m.set("a", "1"));
+  app.users.set("ann", { id: "ann", rules: { read: [["notes"]] } });
+  const ann = await app.client("ann");
+  await ann.pin(["notes"]);
+  await expect.poll(first(ann)).toMatchObject({ group: "notes/ann", unsent: 0, waitingFor: null });
+});
+
 test("a type that the server lacks is named, and warned of once", async () => {
   const printed = warnings();
   await using app = new Application();

@@ -172,7 +172,7 @@ function groupWait(
   if (writes?.obstacle) return [OF_BUDGET.test(writes.obstacle) ? "budget" : "server", writes.obstacle];
   if (writes?.isLacking === true)
     return ["lost writes", "the server lacks writes that it once had, as after a restore"];
-  if (writes?.isAnswered === false && (isOwed || access === "unknown"))
+  if (writes?.isAnswered === false && (isOwed || (access === "unknown" && !writes.needsNoLevel)))
     return [
       "permission",
       "the server has not sent an access level: decide is slow or fails, or it does not serve the group",

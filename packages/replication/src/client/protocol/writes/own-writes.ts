@@ -225,12 +225,16 @@ export class OwnWrites {
     return this.records.of(group).plan?.isEpochRefused ? undefined : this.#link.answering(group.key);
   }
 
-  /** For `inspect`. An obstacle counts until the run that has met it is confirmed. */
-  describe(group: Group): Facts & { readonly obstacle: string | false | undefined } {
+  /**
+   * For `inspect`. An obstacle counts until the run that has met it is confirmed. A group that is selected only by a prefix gets no
+   * level of its own; the leader tab of a release does not report that.
+   */
+  describe(group: Group): Facts & { readonly obstacle: string | false | undefined; readonly needsNoLevel?: boolean } {
     const oldest = group.engine?.ownRuns()[0];
     return {
       ...this.#factsOf(group),
       obstacle: oldest && this.#reported.has(oldest) && this.records.of(group).obstacle,
+      needsNoLevel: !this.#core.selection.selections.groups.has(group.key),
     };
   }
 
