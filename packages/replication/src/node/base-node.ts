@@ -106,7 +106,10 @@ export class BaseNode implements AsyncDisposable {
     }
   }
 
-  /** Iterates over the known groups, from memory. Deleted groups are omitted by default. */
+  /**
+   * Iterates over the known groups, from memory. Deleted groups are omitted by default. After a kill, a group shows the events of its
+   * snapshot until its journal has been read in the background.
+   */
   *groups(options: GroupListOptions = {}): Generator<GroupStatus> {
     for (const group of listGroups(this.#driver.core.groups, options)) yield statusOf(this.#driver.core, group);
   }
