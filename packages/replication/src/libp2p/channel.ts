@@ -1,12 +1,26 @@
 import type { Connection, Stream, StreamMessageEvent } from "@libp2p/interface";
+import { Writer } from "@coppice/crdt";
 import { soon } from "#platform";
+import { FRAME_BYTES_MAX } from "../transport.ts";
 import { abortQuietly } from "./abort-quietly.ts";
+import { onBulkBytes } from "./carrier.ts";
 import { KeepAlive } from "./keep-alive.ts";
+import { BATCH_BYTES, OutgoingFrames } from "./outgoing-frames.ts";
 import { batchWindowUpdates } from "./window-updates.ts";
-import { encodeFrames, FrameReader, FrameType, HEADER_BYTES, isLinkProtocol, WireError, type Frame } from "./wire.ts";
+import {
+  CREDIT_BYTES,
+  decodeCredit,
+  encodeCredit,
+  FrameReader,
+  FrameType,
+  HEADER_BYTES,
+  isLinkProtocol,
+  WireError,
+  type Frame,
+} from "./wire.ts";
 
-/** Bytes that go to libp2p in one piece; larger pieces carry no more and delay the first frame. */
-const BATCH_BYTES = 64 * 1024;
+/** A frame of this size is mostly followed by others, with which it can share a piece. */
+const BULK_BYTES = 32 * 1024;
 /** Above this many bytes waiting here `send` answers false; `drained` comes at the lower mark. */
 const QUEUE_BYTES_HIGH = 1024 * 1024;
 const QUEUE_BYTES_LOW = 256 * 1024;
@@ -39,8 +53,11 @@ export class Channel {
   readonly #connection: Connection;
   readonly #events: ChannelEvents;
   readonly #reader = new FrameReader();
-  #queue: Frame[] = [];
-  #queueBytes = 0;
+  readonly #outgoing = new OutgoingFrames();
+  /** The parts of the next data frame that have arrived. */
+  #parts: Writer | undefined;
+  /** Bytes of data that were read since the last credit. */
+  #uncredited = 0;
   #flushScheduled = false;
   /** libp2p takes no more until its `drain` event. */
   #blocked = false;
@@ -60,6 +77,7 @@ export class Channel {
     this.#connection = connection;
     this.#events = events;
     batchWindowUpdates(stream);
+    onBulkBytes(connection, stream, () => this.keepAlive.heard(false));
     stream.addEventListener("message", (event) => this.#onMessage(event));
     stream.addEventListener("drain", () => this.#onDrain());
     stream.addEventListener("idle", () => this.#onDrain());
@@ -67,20 +85,34 @@ export class Channel {
     stream.addEventListener("close", () => this.#onOtherSideEnded());
   }
 
-  /** False when the queue is above its mark; `drained` follows. */
+  /** Both sides send credits. Call before any data. */
+  useCredits(): void {
+    this.#outgoing.useWindow();
+  }
+
+  /** Takes what the node has held back for the window, because the channel is about to be closed. */
+  openWindow(): void {
+    this.#outgoing.window?.open();
+    this.#goOn();
+    this.#events.delivered();
+  }
+
+  /** False when the window is full, or the queue is above its mark; `drained` follows. */
   send(type: FrameType, body: Uint8Array = NOTHING): boolean {
     if (this.#ended) return true;
-    // One answer serves many probes, or a peer that sends probes and reads nothing would fill the queue.
-    if (type === FrameType.alive && this.#queue.at(-1)?.type === FrameType.alive) return !this.#senderWaits;
-    this.#queue.push({ type, body });
-    this.#queueBytes += HEADER_BYTES + body.length;
+    const outgoing = this.#outgoing;
+    outgoing.add({ type, body });
     // The user's frame holds a whole tick already; waiting for more would only delay it.
     // MEMBERS is queued before a link is reported, and a failed write must not end the link at that point.
-    const isDue = type === FrameType.data || (this.#queueBytes >= BATCH_BYTES && type !== FrameType.members);
-    if (isDue) this.#flush();
+    if (type === FrameType.data && (body.length < BULK_BYTES || outgoing.bytes >= BATCH_BYTES)) this.#flush();
     else this.#scheduleFlush();
-    if (this.#queueBytes > QUEUE_BYTES_HIGH) this.#senderWaits = true;
+    if (outgoing.bytes > QUEUE_BYTES_HIGH || this.#awaitsCredit) this.#senderWaits = true;
     return !this.#senderWaits;
+  }
+
+  /** A paused channel reads no credits, so only libp2p's window limits it. */
+  get #awaitsCredit(): boolean {
+    return this.#outgoing.fillsWindow && !this.#paused;
   }
 
   /** Holds data back; libp2p's window then fills, and the other side's `send` answers false. */
@@ -88,7 +120,9 @@ export class Channel {
     this.#paused = true;
     // Not at once: a receiver that pauses and resumes within a frame's handling should not cost a message each.
     queueMicrotask(() => {
-      if (this.#paused) this.#holdStream();
+      if (!this.#paused) return;
+      this.#holdStream();
+      this.#goOn();
     });
   }
 
@@ -119,7 +153,7 @@ export class Channel {
    */
   async close(): Promise<void> {
     if (this.#ended) return;
-    this.#flush();
+    this.#flush(true);
     this.#ended = true;
     const signal = AbortSignal.timeout(CLOSE_MS_MAX);
     const over = new Promise<void>((resolve) => {
@@ -172,14 +206,14 @@ export class Channel {
   #end(problem: Error | undefined): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#queue = [];
+    this.#outgoing.clear();
     this.#events.ended(problem);
     if (problem === undefined) this.#tearDown(new Error("the other side has ended the stream"));
   }
 
   #onMessage({ data }: StreamMessageEvent): void {
     // A part of a frame needs an answer, too: on a slow line, a frame takes many intervals.
-    this.keepAlive.heard(data.byteLength === HEADER_BYTES && data.subarray()[0] === FrameType.alive);
+    this.keepAlive.heard(isAnswer(data));
     if (data instanceof Uint8Array) this.#reader.push(data);
     else for (const chunk of data) this.#reader.push(chunk);
     this.#deliver();
@@ -194,12 +228,8 @@ export class Channel {
         const frame = this.#reader.next();
         if (frame === undefined) break;
         this.#beginTurn();
-        if (frame.type === FrameType.data) {
-          hasData = true;
-          this.#events.data(frame.body);
-        } else {
-          this.#events.control(frame.type, frame.body);
-        }
+        hasData ||= frame.type === FrameType.data;
+        this.#take(frame);
         this.#checkTurn();
       }
     } catch (error) {
@@ -208,7 +238,36 @@ export class Channel {
     } finally {
       this.#delivering = false;
     }
+    this.#sendCredit();
     if (hasData) this.#events.delivered();
+  }
+
+  #take({ type, body }: Frame): void {
+    const { window } = this.#outgoing;
+    if (type === FrameType.data) return this.#events.data(this.#join(body, true));
+    if (type !== FrameType.part && type !== FrameType.credit) return this.#events.control(type, body);
+    if (window === undefined) throw new WireError(`a frame of type ${type} that was not agreed on`);
+    if (type === FrameType.part) return void this.#join(body, false);
+    window.credit(decodeCredit(body, window.inFlight));
+    this.#scheduleFlush();
+  }
+
+  /** Returns all bytes of the frame that have arrived. */
+  #join(body: Uint8Array, isLast: boolean): Uint8Array {
+    this.#uncredited += body.length;
+    if (isLast && this.#parts === undefined) return body;
+    const parts = this.#parts ?? new Writer(BULK_BYTES);
+    if (parts.length + body.length > FRAME_BYTES_MAX) throw new WireError("the parts of a frame are over its limit");
+    parts.raw(body);
+    this.#parts = isLast ? undefined : parts;
+    return parts.peek();
+  }
+
+  /** While libp2p takes nothing, the credits add up here. A peer that reads nothing would otherwise fill the queue. */
+  #sendCredit(): void {
+    if (this.#uncredited < CREDIT_BYTES || this.#blocked || this.#outgoing.window === undefined) return;
+    this.send(FrameType.credit, encodeCredit(this.#uncredited));
+    this.#uncredited = 0;
   }
 
   #beginTurn(): void {
@@ -256,29 +315,21 @@ export class Channel {
     this.#flushScheduled = true;
     queueMicrotask(() => {
       this.#flushScheduled = false;
-      this.#flush();
+      this.#goOn();
     });
   }
 
-  #flush(): void {
-    let taken = 0;
-    while (!this.#blocked && !this.#ended && taken < this.#queue.length) {
-      let bytes = 0;
-      const first = taken;
-      for (; taken < this.#queue.length && (bytes === 0 || bytes < BATCH_BYTES); taken++) {
-        bytes += HEADER_BYTES + (this.#queue[taken]?.body.length ?? 0);
-      }
-      const whole = first === 0 && taken === this.#queue.length;
-      const batch = encodeFrames(whole ? this.#queue : this.#queue.slice(first, taken), bytes);
-      this.#queueBytes -= bytes;
-      this.keepAlive.sent(bytes === HEADER_BYTES && batch[0] === FrameType.alive);
+  #flush(ignoresWindow: boolean = this.#paused): void {
+    while (!this.#blocked && !this.#ended) {
+      const batch = this.#outgoing.take(ignoresWindow);
+      if (batch === undefined) return;
+      this.keepAlive.sent(isAnswer(batch));
       try {
         if (!this.#stream.send(batch)) this.#blocked = true;
       } catch (error) {
         this.abort(error instanceof Error ? error : new Error("sending failed", { cause: error }));
       }
     }
-    if (taken > 0) this.#queue = taken === this.#queue.length ? [] : this.#queue.slice(taken);
   }
 
   #onDrain(): void {
@@ -289,11 +340,17 @@ export class Channel {
 
   #goOn(): void {
     // `drain` may come while libp2p still holds most of what it was given; more on top would break its limit, too.
-    if (!this.#blocked || this.#stream.writeBufferLength > 0) return;
+    if (this.#blocked && this.#stream.writeBufferLength > 0) return;
     this.#blocked = false;
+    this.#sendCredit();
     this.#flush();
-    if (!this.#senderWaits || this.#ended || this.#queueBytes > QUEUE_BYTES_LOW) return;
+    if (!this.#senderWaits || this.#ended || this.#outgoing.bytes > QUEUE_BYTES_LOW || this.#awaitsCredit) return;
     this.#senderWaits = false;
     this.#events.drained();
   }
+}
+
+/** Whether a piece is only a sign of life. */
+function isAnswer(piece: StreamMessageEvent["data"]): boolean {
+  return piece.byteLength === HEADER_BYTES && piece.subarray()[0] === FrameType.alive;
 }

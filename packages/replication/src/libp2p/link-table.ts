@@ -7,6 +7,7 @@ import { addressesOfPeer, isLoopback, isOnThisMachine } from "./reach.ts";
 import { Session, type SessionEvents } from "./session.ts";
 import {
   ByeReason,
+  CREDITS,
   decodeDecision,
   decodeHello,
   encodeDecision,
@@ -106,6 +107,11 @@ export class LinkTable {
     await Promise.all(sessions.map((session) => this.#leave(session, "closed")));
   }
 
+  /** Call before `stop`, while the node can still send; see `Channel.openWindow`. */
+  openWindows(): void {
+    for (const { channel } of this.#sessions) channel.openWindow();
+  }
+
   async stop(): Promise<void> {
     await Promise.all([...this.#sessions].map((session) => this.#leave(session, "stopped")));
   }
@@ -133,7 +139,8 @@ export class LinkTable {
     const told = isOnThisMachine(session.remoteAddress, own) ? own : own.filter((address) => !isLoopback(address));
     this.#sessions.add(session);
     session.after(HANDSHAKE_MS_MAX, () => session.channel.abort(new Error("the other side did not finish its hello")));
-    session.channel.send(FrameType.hello, encodeHello(incarnation, session.isRelayed ? [QUIET, ...told] : told));
+    const offers = session.isRelayed ? [QUIET, CREDITS] : [CREDITS];
+    session.channel.send(FrameType.hello, encodeHello(incarnation, [...offers, ...told]));
   }
 
   #onControl(session: Session, type: FrameType, body: Uint8Array): void {
@@ -160,6 +167,8 @@ export class LinkTable {
         if (body[0] === COPIED) return void this.#noticeDuplicateIdentity(this.#options.self);
         return this.#options.onMembers(session.link, body);
       case FrameType.data:
+      case FrameType.part:
+      case FrameType.credit:
         return;
     }
   }
@@ -169,6 +178,7 @@ export class LinkTable {
     const hello = decodeHello(body);
     session.hello = hello;
     session.channel.keepAlive.isQuiet = session.isRelayed && hello.addresses.includes(QUIET);
+    if (hello.addresses.includes(CREDITS)) session.channel.useCredits();
     session.state = "waiting";
     if (hello.incarnation === undefined) return this.#reject(session, RejectReason.version);
     const standing = this.#up.get(session.peer);

@@ -277,6 +277,7 @@ export class LinkTransport implements Transport {
     await this.#starting?.catch(() => undefined);
     const running = this.#running;
     if (running === undefined) return;
+    running.table.openWindows();
     this.#running = undefined;
     clearInterval(running.heartbeat);
     running.dialler.stop();

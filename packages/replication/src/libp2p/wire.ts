@@ -17,6 +17,10 @@
  * | 6 ALIVE   | empty; the answer to a probe, or a sign of life        | 0              |
  * | 7 BYE     | reason u8: the link ends here                          | 1              |
  * | 8 MEMBERS | only in `/2`, where DATA may be: see member-frames.ts  | 262 144        |
+ * | 9 PART    | the first bytes of the next DATA frame                 | 262 144        |
+ * | 10 CREDIT | u32: bytes of DATA and PART read since the last credit | 4              |
+ *
+ * PART and CREDIT go only to a side whose HELLO offers them.
  *
  * Numbers are big-endian. Each side opens with HELLO. The side with the smaller peer id then sends ACCEPT or REJECT;
  * only after ACCEPT may DATA follow. The other side may send REJECT too. A frame over its type's limit, an unknown
@@ -40,9 +44,25 @@ export function isLinkProtocol(protocol: string): boolean {
 /** Among the addresses of a HELLO, offers a quiet channel; see keep-alive.ts. Releases skip it, since it is no multiaddr. */
 export const QUIET = "quiet";
 
+/** In the same way, offers PART and CREDIT frames; see send-window.ts. */
+export const CREDITS = "credits";
+/** A receiver sends a credit when it has read so many bytes. */
+export const CREDIT_BYTES = 2048;
+
 export const HEADER_BYTES = 4;
 
-export const FrameType = { hello: 1, accept: 2, reject: 3, data: 4, probe: 5, alive: 6, bye: 7, members: 8 } as const;
+export const FrameType = {
+  hello: 1,
+  accept: 2,
+  reject: 3,
+  data: 4,
+  probe: 5,
+  alive: 6,
+  bye: 7,
+  members: 8,
+  part: 9,
+  credit: 10,
+} as const;
 export type FrameType = (typeof FrameType)[keyof typeof FrameType];
 
 /** Why a stream will not be the link. */
@@ -60,6 +80,8 @@ const BODY_BYTES_MAX: ReadonlyMap<number, number> = new Map([
   [FrameType.alive, 0],
   [FrameType.bye, 1],
   [FrameType.members, FRAME_BYTES_MAX],
+  [FrameType.part, FRAME_BYTES_MAX],
+  [FrameType.credit, 4],
 ]);
 
 const MAGIC = "COPI";
@@ -140,6 +162,17 @@ export function encodeDecision(decision: number): Uint8Array {
 export function decodeDecision(body: Uint8Array): number {
   if (body.length !== 4) throw new WireError("an acceptance without its number");
   return new DataView(body.buffer, body.byteOffset, 4).getUint32(0);
+}
+
+export function encodeCredit(bytes: number): Uint8Array {
+  return encodeDecision(bytes);
+}
+
+/** Throws {@link WireError}. */
+export function decodeCredit(body: Uint8Array, bytesMax: number): number {
+  const bytes = body.length === 4 ? decodeDecision(body) : Infinity;
+  if (bytes > bytesMax) throw new WireError("a credit for bytes that were not sent");
+  return bytes;
 }
 
 /** One buffer with headers and bodies of all frames. */

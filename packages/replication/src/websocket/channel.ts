@@ -2,12 +2,16 @@
 // room, and hides pings, so flow control and signs of life are messages of the link.
 import { ReplicationError } from "../error.ts";
 import { invalid } from "../option-checks.ts";
+import { SendWindow } from "../send-window.ts";
 import { FRAME_BYTES_MAX, type Link, type LinkEnd, type TransportEvents } from "../transport.ts";
-import { CLOSED, COMPRESSED, FRAME_COST, PING } from "./wire.ts";
+import { CLOSED, COMPRESSED, FRAME_COST, PACED_PROTOCOL, PING } from "./wire.ts";
 
-/** `send` answers false when so much is sent and not credited. */
+/** The largest window, which is the only one before version 3 of the subprotocol. */
 const WINDOW = 1024 * 1024;
 const CREDIT_MIN = WINDOW / 4;
+/** In version 3. The window takes two fragments, so that the line does not rest while a credit returns. */
+const PACED_WINDOW_MIN = 48 * 1024;
+const PACED_CREDIT_MIN = 16 * 1024;
 /** What waits in either direction. Only a peer that ignores the window, or credits what it has not read, gets there. */
 const QUEUE_MAX = 4 * WINDOW;
 const SILENT_BEATS_MAX = 3;
@@ -16,6 +20,7 @@ const FRAGMENT_BYTES_MIN = 32 * 1024;
 
 /** What the WebSockets of browsers and of `ws` have in common. */
 export interface Socket {
+  readonly protocol: string;
   readonly bufferedAmount: number;
   send(data: Uint8Array | string): void;
   close(code?: number): void;
@@ -47,15 +52,18 @@ export class Channel {
   readonly #socket: Socket;
   readonly #events: TransportEvents;
   readonly #onEnd: (channel: Channel, reason: LinkEnd) => void;
-  /** Cost of frames: sent and not credited; delivered and not credited; received and not delivered. */
-  #sent = 0;
+  readonly #window: SendWindow;
+  readonly #creditMin: number;
+  #senderWaits = false;
+  /** Cost of frames: delivered and not credited; received and not delivered. */
   #delivered = 0;
   #heldCost = 0;
   readonly #held: Uint8Array[] = [];
   #silentBeats = 0;
   #isPaused = false;
   #isEnded = false;
-  #lastFrameBytes = 0;
+  /** A frame of small messages may pass between two fragments. */
+  #framesSinceFragment = Infinity;
   #sentSinceFragment = 0;
 
   /** @param onEnd called once, before `linkDown` */
@@ -64,16 +72,19 @@ export class Channel {
     this.#socket = socket;
     this.#events = events;
     this.#onEnd = onEnd;
+    const isPaced = socket.protocol === PACED_PROTOCOL;
+    this.#window = new SendWindow(isPaced ? PACED_WINDOW_MIN : WINDOW, WINDOW);
+    this.#creditMin = isPaced ? PACED_CREDIT_MIN : CREDIT_MIN;
   }
 
   /** Whether a large message is arriving, or was arriving when the link ended. */
   get isDownloading(): boolean {
-    return this.#lastFrameBytes >= FRAGMENT_BYTES_MIN && this.#silentBeats < SILENT_BEATS_MAX;
+    return this.#framesSinceFragment <= 1 && this.#silentBeats < SILENT_BEATS_MAX;
   }
 
   /** Whether a part of a large message was sent and is not credited. */
   get isUploading(): boolean {
-    return this.#sent > this.#sentSinceFragment && this.#silentBeats < SILENT_BEATS_MAX;
+    return this.#window.inFlight > this.#sentSinceFragment && this.#silentBeats < SILENT_BEATS_MAX;
   }
 
   send(frame: Uint8Array): boolean {
@@ -82,15 +93,32 @@ export class Channel {
     const compressed = this.compress?.(frame);
     if (compressed !== undefined) this.#socket.send(COMPRESSED);
     this.#socket.send(compressed ?? frame);
-    this.#sent += frame.length + FRAME_COST;
-    return this.#sent < WINDOW;
+    this.#window.sent(frame.length + FRAME_COST);
+    this.#senderWaits ||= this.#window.isFull;
+    return !this.#senderWaits;
+  }
+
+  /** Takes what the node has held back for the window, because the link is about to end. */
+  openWindow(): void {
+    this.#window.open();
+    if (!this.#senderWaits) return;
+    this.#reportRoom();
+    // A client queues only about one fragment in each tick.
+    for (let before = -1; before < this.#window.inFlight && !this.#senderWaits; this.#events.delivered?.())
+      before = this.#window.inFlight;
+  }
+
+  #reportRoom(): void {
+    if (!this.#senderWaits || this.#window.isFull) return;
+    this.#senderWaits = false;
+    this.#events.drained(this.link);
   }
 
   receive(message: Uint8Array | string): void {
     if (this.#isEnded) return;
     this.#silentBeats = 0;
     if (typeof message === "string") return this.#control(message);
-    this.#lastFrameBytes = message.length;
+    this.#framesSinceFragment = message.length >= FRAGMENT_BYTES_MIN ? 0 : this.#framesSinceFragment + 1;
     this.#heldCost += message.length + FRAME_COST;
     if (message.length > FRAME_BYTES_MAX || this.#heldCost > QUEUE_MAX) return this.end("reset");
     this.#held.push(message);
@@ -104,10 +132,9 @@ export class Channel {
       if (this.#socket.bufferedAmount === 0) this.#credit();
       return;
     }
-    if (!/^\d{1,10}$/.test(text) || Number(text) > this.#sent) return this.end("reset");
-    const wasFull = this.#sent >= WINDOW;
-    this.#sent -= Number(text);
-    if (wasFull && this.#sent < WINDOW) this.#events.drained(this.link);
+    if (!/^\d{1,10}$/.test(text) || Number(text) > this.#window.inFlight) return this.end("reset");
+    this.#window.credit(Number(text));
+    this.#reportRoom();
   }
 
   #deliver(): void {
@@ -119,7 +146,7 @@ export class Channel {
       this.#events.frame(this.link, frame);
     }
     if (this.#isEnded) return;
-    if (this.#delivered >= CREDIT_MIN) this.#credit();
+    if (this.#delivered >= this.#creditMin) this.#credit();
     this.#events.delivered?.();
   }
 

@@ -4,7 +4,14 @@ import { ReplicationError } from "../error.ts";
 import type { Link } from "../transport.ts";
 import { type Socket, destroy } from "./channel.ts";
 import type { Identity } from "../identity.ts";
-import { COMPRESSING_PROTOCOL, HANDSHAKE_MS_MAX, PROTOCOL, createProof, readChallenge } from "./wire.ts";
+import {
+  COMPRESSING_PROTOCOL,
+  HANDSHAKE_MS_MAX,
+  PACED_PROTOCOL,
+  PROTOCOL,
+  createProof,
+  readChallenge,
+} from "./wire.ts";
 
 /** Takes over a socket when the proof is sent. */
 export interface Receiver {
@@ -26,7 +33,7 @@ const UNKNOWN_CAUSE = "it is not reachable, serves no clients, or does not allow
 export function dial(url: string, { identity, incarnation, signal, linked }: DialEnvironment): Promise<Link> {
   return new Promise((resolve, reject) => {
     let receiver: Receiver | undefined;
-    const socket = openSocket(url, [PROTOCOL, COMPRESSING_PROTOCOL], (message) => {
+    const socket = openSocket(url, [PROTOCOL, COMPRESSING_PROTOCOL, PACED_PROTOCOL], (message) => {
       if (receiver === undefined) answer(message).catch(abandon);
       else receiver.message(message);
     });

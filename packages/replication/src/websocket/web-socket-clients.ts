@@ -16,6 +16,7 @@ import {
   CLOSED,
   COMPRESSING_PROTOCOL,
   HANDSHAKE_MS_MAX,
+  PACED_PROTOCOL,
   PROTOCOL,
   type Proof,
   REFUSED,
@@ -113,7 +114,7 @@ interface Running {
 
 class Clients implements AttachableClients {
   readonly #heartbeatMs: number;
-  readonly #compressor = new FrameCompressor();
+  readonly #compressor: FrameCompressor | undefined;
   /** The preferred one is first. */
   readonly #protocols: readonly string[];
   readonly #server = new WebSocketServer({
@@ -133,7 +134,8 @@ class Clients implements AttachableClients {
   #noticedAt = -Infinity;
 
   constructor(heartbeatMs: number, compression: boolean) {
-    this.#protocols = compression ? [COMPRESSING_PROTOCOL, PROTOCOL] : [PROTOCOL];
+    this.#protocols = compression ? [PACED_PROTOCOL, COMPRESSING_PROTOCOL, PROTOCOL] : [PACED_PROTOCOL, PROTOCOL];
+    this.#compressor = compression ? new FrameCompressor() : undefined;
     this.#heartbeatMs = heartbeatMs;
   }
 
@@ -217,7 +219,7 @@ class Clients implements AttachableClients {
   #link(socket: WebSocket, link: Link, events: TransportEvents): void {
     this.#channels.get(link.peer)?.end("superseded");
     const channel = new Channel(link, new ClientSocket(socket), events, this.#remove);
-    if (socket.protocol === COMPRESSING_PROTOCOL) channel.compress = this.#compressor.forLink();
+    if (socket.protocol !== PROTOCOL) channel.compress = this.#compressor?.forLink();
     this.#channels.set(link.peer, channel);
     onMessage(socket, (message) => channel.receive(message));
     socket.on("close", (code) => channel.end(code === CLOSED ? "closed" : "reset"));
@@ -268,6 +270,7 @@ class Clients implements AttachableClients {
   }
 
   async stop(): Promise<void> {
+    for (const channel of this.#channels.values()) channel.openWindow();
     this.#isStopped = true;
     for (const detach of this.#detachers.splice(0)) detach();
     clearInterval(this.#running?.heartbeat);
@@ -281,6 +284,10 @@ class ClientSocket implements Socket {
 
   constructor(socket: WebSocket) {
     this.#socket = socket;
+  }
+
+  get protocol(): string {
+    return this.#socket.protocol;
   }
 
   get bufferedAmount(): number {

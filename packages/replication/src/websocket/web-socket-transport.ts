@@ -228,6 +228,7 @@ class WebSocketTransport implements Transport {
   discovered(): void {}
 
   async stop(): Promise<void> {
+    this.#channel?.openWindow();
     this.#isStopped = true;
     this.#running = undefined;
     clearTimeout(this.#retry);

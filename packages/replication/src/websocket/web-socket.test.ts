@@ -116,7 +116,7 @@ describe("a client", () => {
     const client = await start(webSocketTransport([node.address]));
     await linked(client, node);
     client.transport.pause(client.linkTo(node));
-    const answers = [1, 2, 3, 4].map(() => node.transport.send(node.linkTo(client), new Uint8Array(FRAME_BYTES_MAX)));
+    const answers = [1, 2, 3, 4].map(() => node.transport.send(node.linkTo(client), new Uint8Array(15_000)));
     expect(answers).toEqual([true, true, true, false]);
     client.transport.resume(client.linkTo(node));
     await node.until("drained", () => node.drains.length === 1);

@@ -1,5 +1,6 @@
 /**
- * The WebSocket subprotocols `coppice.link.1` and `coppice.link.2`. A client offers both; the second adds compression.
+ * The WebSocket subprotocols `coppice.link.1` to `coppice.link.3`. A client offers all. Version 2 adds compression. In version 3,
+ * a credit is due after 16 KiB instead of 256 KiB, so that the sender can keep few bytes in flight.
  *
  * | message | from | type | body |
  * |---|---|---|---|
@@ -8,7 +9,7 @@
  * | frame | both | binary | a frame of the core, at most 256 KiB |
  * | credit | both | text | in decimal, the cost of the frames delivered since the last credit: their bytes, and 64 for each |
  * | ping | both | text | `?`, answered with a credit |
- * | compressed | the node, in version 2 | text | `z`: the next frame is raw deflate (RFC 1951) of at most 256 KiB |
+ * | compressed | the node, from version 2 | text | `z`: the next frame is raw deflate (RFC 1951) of at most 256 KiB |
  *
  * After a frame of 32 KiB or more, its last 32 KiB are the dictionary of the next one, which saves a tenth of a download.
  * Credits count uncompressed bytes. Clients never compress: their frames hold credentials, and a node decompresses nothing
@@ -24,6 +25,7 @@ import { type Identity, KEY_BYTES } from "../identity.ts";
 
 export const PROTOCOL = "coppice.link.1";
 export const COMPRESSING_PROTOCOL = "coppice.link.2";
+export const PACED_PROTOCOL = "coppice.link.3";
 export const PING = "?";
 export const COMPRESSED = "z";
 export const FRAME_COST = 64;
