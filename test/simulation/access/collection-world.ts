@@ -11,7 +11,6 @@ import {
   nodeBytes,
 } from "@coppice/replication/testing";
 import { encodeGroupId } from "@coppice/storage";
-import { createHash } from "node:crypto";
 import { Host } from "./host.ts";
 import { Directory } from "./directory.ts";
 import { OutboxFile } from "./outbox-file.ts";
@@ -117,7 +116,6 @@ export class CollectionWorld {
           identify: (_peer, id, give) => void soon.push(() => give({ id, rules: { write: [[]] } })),
           decide: (_user, groups, give) => void soon.push(() => give(groups.map(() => "write"))),
           send: (link, frame) => (link as WireEnd).send(frame),
-          createHash: () => createHash("sha256"),
           guard: new WriteGuard({
             checks: [],
             groupBytesMax: Infinity,

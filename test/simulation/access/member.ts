@@ -1,6 +1,5 @@
 // A member of an access world, under the oracles of secrecy, integrity, confirmation and bounds.
 import { type Actor, VersionVector, actorNode } from "@coppice/crdt";
-import { createHash } from "node:crypto";
 import type { Level } from "@coppice/replication";
 import {
   ClientProtocol,
@@ -155,7 +154,6 @@ export class Member {
             this.#accounts.identify(this.#links.get(peer)?.answers ?? new Answers(), token, host.whileAlive(give)),
           decide: (user, groups, give) => this.#accounts.decide(user, groups, host.whileAlive(give)),
           send: (link, frame) => this.#send(link as WireEnd, frame, true),
-          createHash: () => createHash("sha256"),
           pause: (link) => {
             if (link.peer === "mal" && !this.#unread.has(link)) this.#unread.set(link, []);
             this.#paused.add(link);

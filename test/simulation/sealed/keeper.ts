@@ -1,5 +1,4 @@
 // The server of a sealed world. It has no key, and may forge what it sends or refuse what it gets.
-import { createHash } from "node:crypto";
 import { type AnyCrdtType, malformed, sealedLog } from "@coppice/crdt";
 import { DEFAULT_LIMITS } from "@coppice/replication";
 import { ClientProtocol, Run, WriteGuard, encodeMessage, packFrames } from "@coppice/replication/testing";
@@ -86,7 +85,6 @@ export class Keeper {
           identify: (_peer, id, give) => later(() => give({ id })),
           decide: (_user, groups, give) => later(() => give(groups.map(() => "write"))),
           send: (link, frame) => this.#send(link as WireEnd, frame),
-          createHash: () => createHash("sha256"),
           pause: () => {},
           resume: () => {},
           drop: (peer) => this.#stage.violate("protocol", `the keeper ends its link to ${peer}`),

@@ -330,9 +330,11 @@ describe("a server that was restored", () => {
       if (isBacklog) await site.stop("server");
       await expect.poll(() => device.login).toBe(isBacklog ? "offline" : "accepted");
       line.isNarrow = true;
+      // A shorter entry would pass the write of another group.
+      const entry = isBacklog ? "small" : "small".repeat(4000);
       await Promise.all([
         large.mutate((entries) => entries.append("x".repeat(400_000))),
-        small.mutate((entries) => entries.append("small")),
+        small.mutate((entries) => entries.append(entry)),
       ]);
       if (isBacklog) await site.serve().then(() => device.connect(DOOR));
       for (let fragments = 1; fragments < 6; fragments++) {
@@ -347,7 +349,7 @@ describe("a server that was restored", () => {
       site.serverDisk = new SimulatedDisk();
       const there = await (await site.serve()).open(ID, log);
       await device.connect(DOOR);
-      await expect.poll(() => there.value()).toContain("small");
+      await expect.poll(() => there.value()).toContain(entry);
     },
   );
 

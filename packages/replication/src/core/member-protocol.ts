@@ -41,7 +41,7 @@ import { Handover } from "./sync/handover.ts";
 import { type MemberLists, memberLists } from "./sync/member-lists.ts";
 import type { ReadHandle } from "./sync/member-reads.ts";
 import { SERVER_HELLO } from "./sync/peer-protocol.ts";
-import { Responder, type ResumableResponses } from "./sync/responder.ts";
+import { Responder } from "./sync/responder.ts";
 import { MemberSections } from "./sync/sections.ts";
 import { Stability } from "./sync/stability.ts";
 import { UncomparedDeletions } from "./sync/uncompared-deletions.ts";
@@ -53,7 +53,6 @@ const METERS_MAX = 256;
 
 /** The part of a member that serves clients. They are not in the peer table, so the rest of the core ignores them. */
 export interface Serving extends Required<Pick<CoreRole, "resume" | "release" | "send">> {
-  readonly downloads: ResumableResponses;
   /** A heartbeat interval has passed. */
   tick(): void;
   /** Called with each tick of the core. */
@@ -116,13 +115,7 @@ export class MemberProtocol implements CoreRole {
       if (!core.peers.members.has(peer.id)) return SERVER_HELLO;
       return { ...SERVER_HELLO, domains: core.selection.isPartial ? [] : environment.domains };
     };
-    this.responder = new Responder(
-      core,
-      antiEntropy,
-      environment.acknowledgements,
-      hello,
-      () => this.clients?.downloads,
-    );
+    this.responder = new Responder(core, antiEntropy, environment.acknowledgements, hello);
     core.unseen.newcomer = this.responder.newcomer;
     this.confirmations = new Confirmations(core, owner);
     this.differences = core.watch.differences = new PeerDifferences(core);
@@ -269,7 +262,7 @@ export class MemberProtocol implements CoreRole {
           continue;
         }
         const message = encode(peer);
-        peer.post(message, group.key);
+        this.responder.push(peer, group, each.run, message);
         core.watch.sent(group, message.length);
       }
     }
@@ -306,6 +299,7 @@ export class MemberProtocol implements CoreRole {
     if (isBeat) {
       this.collection.tick();
       this.restores.tick(now);
+      this.responder.transfers.expire();
       this.clients?.tick();
     }
     this.clients?.pace();
@@ -343,7 +337,12 @@ export class MemberProtocol implements CoreRole {
     peer.post(encodeAnyMessage({ kind: "limit", messageBytesMax: this.#environment.limits.messageBytesMax }));
   }
 
+  linkUp(peer: Peer): void {
+    this.responder.transfers.incoming.offer(peer, this.#environment.core.now());
+  }
+
   admit(peer: Peer, message: Message): Message | undefined {
+    if (message.kind === "fragment") this.responder.transfers.incoming.onFragment(peer, message.id);
     this.#quiet.heard(peer, message);
     return this.membership.admit(peer, message);
   }
@@ -361,6 +360,7 @@ export class MemberProtocol implements CoreRole {
   left(peer: Peer): void {
     responsesOf(peer).waiting.clear();
     responsesOf(peer).isEncoding = false;
+    this.responder.transfers.left(peer);
     this.restores.left(peer);
     this.neighbours.beat("link");
   }
@@ -405,6 +405,8 @@ export class MemberProtocol implements CoreRole {
         return this.confirmations.onPoint(peer, message);
       case "known":
         return this.collection.census.onKnown(peer, message);
+      case "resume":
+        return this.responder.transfers.outgoing.onResume(peer, message);
       case "more":
         return this.responder.onMore(peer, message);
       case "summary":

@@ -1,6 +1,6 @@
 // Lets acknowledgements leave while the other output of a client waits for a recheck: they show nothing of a group.
 import { packFrames } from "../core/wire/frames.ts";
-import { isAck } from "../core/wire/message-codec.ts";
+import { kindOf } from "../core/wire/message-codec.ts";
 import type { AckBypass } from "../serving/client.ts";
 
 export class EarlyAcks implements AckBypass {
@@ -14,7 +14,7 @@ export class EarlyAcks implements AckBypass {
   }
 
   takes(reply: Uint8Array, key: string): boolean {
-    if (!isAck(reply)) this.#answered.add(key);
+    if (kindOf(reply) !== "ack") this.#answered.add(key);
     if (this.#answered.has(key) || !this.#isHeld()) return false;
     this.#acks.push(reply);
     return true;

@@ -2,9 +2,7 @@
 import type { GroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { Shares } from "../access/shares.ts";
-import { concatBytes, sha256 } from "../bytes.ts";
 import { ClientProtocol } from "../serving/protocol.ts";
-import type { Hash } from "../serving/downloads.ts";
 import type { Later } from "../serving/gathering.ts";
 import type { Identity } from "../access/permissions/rights.ts";
 import type { User } from "../access/permissions/rules.ts";
@@ -12,14 +10,6 @@ import type { Level } from "../core/wire/messages.ts";
 import type { PeerId, Transport, TransportEvents } from "../transport.ts";
 import type { Driver } from "../node/driver.ts";
 import type { NodeServices } from "./node-services.ts";
-
-/** Uses the native SHA-256 where the runtime has it. This module must not import it, because pages can be members. */
-function createHash(): Hash {
-  const native = globalThis.process?.getBuiltinModule?.("node:crypto");
-  if (native !== undefined) return native.createHash("sha256");
-  const parts: Uint8Array[] = [];
-  return { update: (bytes) => parts.push(bytes), digest: () => sha256(concatBytes(...parts)) };
-}
 
 /** In a fleet another server may just have granted access. A round brings that change, whose subscribers ask for a recheck. */
 function decide({ access, fleet }: NodeServices, user: User, groups: readonly GroupId[]): Promise<readonly Level[]> {
@@ -100,7 +90,6 @@ export async function serveClients(
           traffic.bytesOut += frame.length;
           return transport.send(link, frame);
         },
-        createHash,
         pause: (link) => transport.pause(link),
         resume: (link) => transport.resume(link),
         drop: (peer) => queueMicrotask(() => void transport.disconnect(peer).catch(() => {})),

@@ -6,8 +6,8 @@ import type { Selections } from "../core/directory/selections.ts";
 import type { Limits } from "../core/limits.ts";
 import { nodeBytes } from "../core/node-name.ts";
 import { Bucket, PeerMeter } from "../core/peers/peer-meter.ts";
-import { Peer } from "../core/peers/peer.ts";
-import { CLIENT_FRAGMENT_BYTES } from "../core/wire/frames.ts";
+import { Peer, SHORT_BACKLOG_PART } from "../core/peers/peer.ts";
+import { FRAGMENT_BYTES } from "../core/wire/frames.ts";
 import { encodeAnyMessage } from "../core/wire/member-codec.ts";
 import type {
   Access,
@@ -123,7 +123,8 @@ export class Client extends Peer {
     const own = { ...limits, queueBytesMax: limits.clientQueueBytesMax, messageBytesMax: limits.clientMessageBytesMax };
     super(link, own, new PeerMeter(EPHEMERAL_RATES));
     this.sentBytesMax = limits.messageBytesMax;
-    this.fragmentBytes = CLIENT_FRAGMENT_BYTES;
+    this.fragmentBytes = FRAGMENT_BYTES;
+    this.shortBacklogBytes = SHORT_BACKLOG_PART * limits.queueBytesMax;
     this.#environment = environment;
     this.node = bytesToHex(nodeBytes(link.peer));
     this.#shortNode = this.node.slice(0, 8);

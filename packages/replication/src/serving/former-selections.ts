@@ -1,7 +1,7 @@
 // What clients had selected when their links ended, so that they need not name it again after a break.
 import type { PeerId } from "../transport.ts";
 import { LIST_LENGTH_MAX, listHash, listText } from "../client/common/selection-list.ts";
-import { BudgetMap } from "./budget-map.ts";
+import { BudgetMap } from "../core/budget-map.ts";
 
 /** Of all lists; the oldest are dropped first. */
 const BYTES_MAX = 16 * 1024 * 1024;

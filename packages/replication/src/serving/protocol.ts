@@ -7,7 +7,8 @@ import type { Group } from "../core/directory/group.ts";
 import { type Serving, type ServingEnvironment, membersOf } from "../core/member-protocol.ts";
 import type { CoreEnvironment } from "../core/peers/core-environment.ts";
 import { Bucket } from "../core/peers/peer-meter.ts";
-import { Downloads, type Hash } from "./downloads.ts";
+import type { KeptFragments } from "../core/sync/kept-fragments.ts";
+import type { KeptMessages } from "../core/sync/kept-messages.ts";
 import { checkProtocol } from "../core/sync/peer-protocol.ts";
 import { type Feature, featureBits, sharedFeatures } from "../core/wire/features.ts";
 import { chainMessages } from "../core/sync/chain-messages.ts";
@@ -22,7 +23,6 @@ import { Pacing } from "./pacing.ts";
 import { ClientPresence } from "./presence.ts";
 import { ClientWrites } from "./writes.ts";
 import { Client, type ClientEnvironment } from "./client.ts";
-import { InterruptedUploads } from "./interrupted-uploads.ts";
 import { type UserRate, perMinute } from "./user-rates.ts";
 import type { WriteGuard } from "./write-guard.ts";
 
@@ -41,8 +41,8 @@ export interface ClientEffects extends Pick<ClientEnvironment, "identify" | "dec
   pause(link: Link): void;
   resume(link: Link): void;
   drop(peer: PeerId): void;
-  /** SHA-256, for the ids of messages that a client can resume. */
-  createHash(): Hash;
+  /** Ignored. Simulations that were written for a release pass it. */
+  createHash?(): unknown;
 }
 
 /** How long a link stands before its first credential is accepted, and after its last has ended. */
@@ -65,8 +65,8 @@ function isEphemeral(message: Message | undefined): boolean {
 
 /** A member only answers its clients and pushes to them. So it works for those that are busy, however many are linked. */
 export class ClientProtocol implements Serving {
-  declare readonly downloads: Downloads;
-  readonly uploads: InterruptedUploads = new InterruptedUploads();
+  declare readonly downloads: KeptMessages;
+  declare readonly uploads: KeptFragments;
   /** Counts the new groups and epochs of links, and the new groups of HTTP. */
   declare readonly takeNewGroup: UserRate<number>;
   readonly #core: CoreEnvironment;
@@ -97,7 +97,8 @@ export class ClientProtocol implements Serving {
     this.#core = core;
     this.#environment = environment;
     this.#effects = effects;
-    this.downloads = new Downloads(core, () => effects.createHash());
+    this.downloads = environment.responder.transfers.outgoing;
+    this.uploads = environment.responder.transfers.incoming;
     this.takeNewGroup = perMinute(core, core.limits.clientNewGroupsPerMinuteMax);
     this.#pacing = new Pacing(core, {
       guard: effects.guard,
@@ -206,21 +207,13 @@ export class ClientProtocol implements Serving {
     for (const set of [this.#unidentified, this.#paused, this.#deferred]) set.delete(client);
     this.gathering?.forget(client);
     this.#levels.former.keep(client.id, client.selections);
-    this.downloads.left(client);
-    this.uploads.left(client, this.#core.now());
-    this.#expireTransfers();
+    this.#environment.responder.transfers.left(client);
     this.#core.peers.selectors?.deselect(client);
     client.takeWaiting();
     this.#pacing.take(client);
     client.levels.clear();
     for (const key of client.present.keys()) this.#presence.leave(client, key);
     this.#environment.wake();
-  }
-
-  /** Downloads and uploads share one limit. A download has priority, since it may never be encoded in the same way again. */
-  #expireTransfers(): void {
-    this.downloads.kept.trim(this.#core.limits.resumeBytesMax, this.#core.now());
-    this.uploads.kept.trim(this.#core.limits.resumeBytesMax - this.downloads.keptBytes, this.#core.now());
   }
 
   drained(link: Link): void {
@@ -352,7 +345,7 @@ export class ClientProtocol implements Serving {
       case "resume":
         return this.downloads.onResume(client, message);
       case "features":
-        client.features = sharedFeatures(this.#core.features, message.bits);
+        client.agree(sharedFeatures(this.#core.features, message.bits));
         this.uploads.offer(client, this.#core.now());
         return this.#tellFeatures(client);
       case "credential":
@@ -360,7 +353,7 @@ export class ClientProtocol implements Serving {
         if (message.serial === client.login.serial) return this.#levels.tellLogin(client);
         return client.presentations.take(1, this.#core.now()) ? client.login.present(message) : void client.dropped++;
       case "fragment": {
-        // A credential may expire during an upload, and its successor then waits behind the fragments.
+        // A credential may expire during an upload, and the successor of a released client then waits behind the fragments.
         if (client.lastUser === undefined) return;
         this.uploads.onFragment(client, message.id);
         const whole = client.reassembly.add(message);
@@ -420,7 +413,6 @@ export class ClientProtocol implements Serving {
   /** Call at every heartbeat. */
   tick(): void {
     const now = this.#core.now();
-    this.#expireTransfers();
     for (const client of this.#clients.values()) {
       this.#checkExpiry(client);
       if (now >= client.endsAt && !client.login.isRepeating) this.drop(client.id);

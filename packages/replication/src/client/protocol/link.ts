@@ -12,7 +12,7 @@ import type { FreshRun } from "../../core/group/changes.ts";
 import { isRestoredEpoch, spansRestore } from "../../core/group/restored-epoch.ts";
 import type { Peer } from "../../core/peers/peer.ts";
 import { SERVER_HELLO } from "../../core/sync/peer-protocol.ts";
-import { CLIENT_FRAGMENT_BYTES } from "../../core/wire/frames.ts";
+import { FRAGMENT_BYTES } from "../../core/wire/frames.ts";
 import type {
   Access,
   CredentialReply,
@@ -35,7 +35,7 @@ import { OwnWrites } from "./writes/own-writes.ts";
 import type { RetainedRunsEnvironment } from "./writes/retained-runs.ts";
 import { Retention } from "./writes/retention.ts";
 import type { Commit } from "../../core/lifecycle/commit-contents.ts";
-import { PartialMessages } from "../common/partial-messages.ts";
+import { PartialMessages } from "../../core/sync/partial-messages.ts";
 import { ProvisionalWrites } from "../rebase/provisional-writes.ts";
 import { clientSections } from "./sections.ts";
 import type { ClientCore } from "./client-core.ts";
@@ -62,8 +62,6 @@ const COMPARE_EVERY = 12;
 const KEPT_MS = 7 * 24 * 3_600_000;
 /** Beyond this many selections, only the daily review asks about forbidden copies: they must not crowd out open groups. */
 const FORBIDDEN_SELECTIONS_MAX = 256;
-/** A large message counts as arriving for this long after each fragment: 32 KiB take four seconds at 64 kbit/s. */
-const RECEIVING_MS = 5000;
 /** So few open groups, of so few actors, are requested on a new link without waiting to hear whether they differ. */
 const EARLY_REQUESTS_MAX = 4;
 const EARLY_ACTORS_MAX = 64;
@@ -111,6 +109,8 @@ export class ServerLink implements CoreRole {
   #hadOtherLogin = false;
   /** Those of the reply that comes next. */
   #users: readonly string[] | undefined;
+  /** The user whose login the server has accepted last on this link. */
+  #linkUser: string | undefined;
 
   constructor(environment: RoleEnvironment, client: ClientRoleEnvironment, extras?: Extras) {
     this.provisional = new ProvisionalWrites(
@@ -342,10 +342,10 @@ export class ServerLink implements CoreRole {
     this.#server = server;
     server.knowsSelections = true;
     server.sentBytesMax = this.messageBytesMax;
-    this.#users = undefined;
+    this.#users = this.#linkUser = undefined;
     this.writes.uploads.linkUp();
     this.writes.epochs.linkUp(server, this.retention.runs.groups.keys(), this.#environment.levels);
-    server.fragmentBytes = CLIENT_FRAGMENT_BYTES;
+    server.fragmentBytes = FRAGMENT_BYTES;
     this.#heard = 0;
     this.#answers.clear();
     this.#greeting.linkUp(server);
@@ -469,6 +469,7 @@ export class ServerLink implements CoreRole {
   #onLogin(server: Peer, reply: CredentialReply): void {
     const wasAccepted = this.credentials.status === "accepted";
     this.#heard++;
+    if (reply.accepted > 0) this.#dropOvertaken(server);
     const { record } = this.outbox;
     const isSole = server.features.has("sole");
     server.sentBytesMax = reply.messageBytesMax;
@@ -490,6 +491,13 @@ export class ServerLink implements CoreRole {
       this.#fallBehind();
       this.#greeting.release(server);
     }
+  }
+
+  /** Writes that another user's credential has passed must not follow it. They stay unconfirmed, as after a broken link. */
+  #dropOvertaken(server: Peer): void {
+    const user = this.#users?.[0];
+    if (server.queue.awaitsLogin && user !== (this.#linkUser ?? user)) server.discardQueue();
+    this.#linkUser = user;
   }
 
   #onAccepted(server: Peer, { validMs }: CredentialReply): void {
@@ -649,6 +657,7 @@ export class ServerLink implements CoreRole {
   /** Begins a comparison that is due. Call at the end of each tick, so that many answers lead to one. */
   flush(): void {
     const server = this.#server;
+    if (server !== undefined && this.credentials.isAccepted) server.queue.awaitsLogin = false;
     if (server !== undefined) this.writes.uploads.flush(server);
     this.outbox.flush();
     if (server === undefined) return;
@@ -700,9 +709,7 @@ export class ServerLink implements CoreRole {
     for (const [key, answer] of this.#answers) if (answer === "unavailable") server.unanswered.add(key);
     if (server.unanswered.size === 0) this.#reselect = undefined;
     else if ((this.#reselect ??= new Backoff(heartbeatMs, now)).take(now)) this.#core.selection.tick();
-    // The answers that are missing wait behind the message that is arriving.
-    const isReceiving = server.reassembly.fragments > 0 && now - server.requests.progressAt < RECEIVING_MS;
-    if (!isReceiving) this.writes.retry(server, now, (key) => this.#isAnswered(key));
+    if (!server.isReceiving(now)) this.writes.retry(server, now, (key) => this.#isAnswered(key));
     this.retention.tick(server);
   }
 

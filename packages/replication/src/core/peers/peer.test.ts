@@ -30,10 +30,11 @@ it("a group that is written to faster than a link carries leaves room for the ot
   post("busy");
   expect(peer.queueBytes).toBe(1_000_000);
   peer.flush(() => false);
+  // Two messages make the backlog long, and two more are the group's share.
   post("busy");
-  expect(peer.queueBytes).toBe(200_000);
-  post("other");
   expect(peer.queueBytes).toBe(400_000);
+  post("other");
+  expect(peer.queueBytes).toBe(600_000);
   peer.drained();
   expect(peer.flush(() => true)).toEqual(["busy", "other"]);
   post("busy");

@@ -2,7 +2,7 @@ import type { VersionVector } from "@coppice/crdt";
 import type { Link, PeerId } from "../../transport.ts";
 import type { PeerResponses } from "./peer-responses.ts";
 import { Selections } from "../directory/selections.ts";
-import { FRAGMENT_BYTES_MAX, type FragmentStart, Reassembly, framesOf, packShared } from "../wire/frames.ts";
+import { FRAGMENT_BYTES, Reassembly } from "../wire/frames.ts";
 import { type Limits, assumedMessageBytesMax } from "../limits.ts";
 import type { Group } from "../directory/group.ts";
 import type { Feature } from "../wire/features.ts";
@@ -10,6 +10,8 @@ import type { Hello } from "../wire/messages.ts";
 import type { PeerMeter } from "./peer-meter.ts";
 import { PeerProgress } from "./peer-progress.ts";
 import { PeerRequests } from "./peer-requests.ts";
+import type { Queued } from "./overtaking.ts";
+import { SendQueue } from "./send-queue.ts";
 
 /**
  * Responses wait while more than this part of the queue is used: a queued response cannot be left to another node any
@@ -23,6 +25,10 @@ const FIRST_ANSWERS_BYTES = 16 * 1024;
  * they are sent.
  */
 const BLOCKED_PART = 1 / 32;
+/** That holds only for a backlog above this part of a member's queue. A fast line blocks, too, while its window grows. */
+export const SHORT_BACKLOG_PART: number = 1 / 8;
+/** A large message counts as arriving for this long after each fragment: 32 KiB take four seconds at 64 kbit/s. */
+const RECEIVING_MS = 5000;
 
 const NO_FEATURES: ReadonlySet<Feature> = new Set();
 
@@ -45,30 +51,26 @@ export class Peer {
   readonly #queueBytesMax: number;
   /** The largest message that it takes. */
   declare sentBytesMax: number;
-  /** Larger messages travel in fragments of this size. */
-  fragmentBytes: number = FRAGMENT_BYTES_MAX;
-  /** Of the messages that can be resumed; see `Downloads` and `ResumableRuns`. */
-  declare fragmentStarts: WeakMap<Uint8Array, FragmentStart> | undefined;
+  readonly queue: SendQueue = new SendQueue();
+  protected shortBacklogBytes: number;
   readonly #tooLarge: (key: string, bytes: number) => void;
   /** Its first message. Before it arrives, only the own hello is sent. */
   hello: Hello | undefined;
   /** The features that both sides have announced on this link. Empty until the peer's announcement arrives. */
   features: ReadonlySet<Feature> = NO_FEATURES;
-  /** Messages that wait to be packed into frames. */
-  #queue: Uint8Array[] = [];
+  /** The messages before this position are being sent. The limits count only the bytes of those behind it. */
+  #sendingEnd = 0;
   #queueBytes = 0;
+  /** The part of that which is one message above the limit. It must not displace the writes that can pass it. */
+  #oversizedBytes = 0;
   /** The part of that which is responses. They may exceed the limit, and must not displace the messages that end them. */
   #answeredBytes = 0;
   /** Responses wait while the queue has more bytes than this. */
   #answersBytesMax: number;
-  #isBlocked = false;
   /** Domains whose list is queued. */
   declare lists: Set<string> | undefined;
   /** Bytes queued for each group since the transport is blocked. */
   #blockedBytes: Map<string, number> | undefined;
-  #fragments = 0;
-  /** The frames of a former queue that the transport has not taken yet. They are made as it takes them. */
-  #unsent: Iterator<Uint8Array> | undefined;
   /** Groups of which something was dropped because the queue was full. */
   #dropped: Set<string> | undefined;
   /** The single groups that it replicates. */
@@ -108,6 +110,7 @@ export class Peer {
     this.meter = meter;
     this.reassembly = new Reassembly(limits.messageBytesMax);
     this.#queueBytesMax = limits.queueBytesMax;
+    this.shortBacklogBytes = SHORT_BACKLOG_PART * limits.queueBytesMax;
     this.#answersBytesMax = Math.min(FIRST_ANSWERS_BYTES, ANSWERS_PART * limits.queueBytesMax);
   }
 
@@ -129,9 +132,31 @@ export class Peer {
     return (this.#requests ??= new PeerRequests());
   }
 
-  /** Whether the transport takes nothing until `drained`. */
+  /** Larger messages travel in fragments of this size. */
+  get fragmentBytes(): number {
+    return this.queue.fragmentBytes;
+  }
+
+  set fragmentBytes(bytes: number) {
+    this.queue.fragmentBytes = bytes;
+  }
+
+  /** Both sides have announced these features. */
+  agree(features: ReadonlySet<Feature>): void {
+    this.features = features;
+    this.queue.overtakes = features.has("resume");
+    if (features.has("resume") && !this.queue.isFragmenting)
+      this.fragmentBytes = Math.min(this.fragmentBytes, FRAGMENT_BYTES);
+  }
+
+  /** Whether the queue stands still until the transport reports `drained`, or a login is answered. */
   get isBlocked(): boolean {
-    return this.#isBlocked;
+    return this.queue.isBlocked || this.queue.awaitsLogin;
+  }
+
+  /** Whether a large message is arriving. Answers that are missing may wait behind it. */
+  isReceiving(now: number): boolean {
+    return this.reassembly.fragments > 0 && now - this.requests.progressAt < RECEIVING_MS;
   }
 
   /** Whether this node waits for groups from it, or for the answer which groups it has. */
@@ -173,17 +198,19 @@ export class Peer {
   postNow(message: Uint8Array, key?: string): void {
     if (key !== undefined && message.length > this.sentBytesMax) return this.#tooLarge(key, message.length);
     if (this.#takes(message.length, key)) {
-      this.#queue.push(message);
+      this.queue.push(message);
       this.#queueBytes += message.length;
+      if (message.length > this.#queueBytesMax) this.#oversizedBytes = message.length;
     } else if (key !== undefined) {
       (this.#dropped ??= new Set()).add(key);
+      this.queue.hasLostWrite = true;
     }
   }
 
   #takes(bytes: number, key: string | undefined): boolean {
     const bytesMax = key === undefined ? 2 * this.#queueBytesMax + this.#answeredBytes : this.#queueBytesMax;
-    if (this.#queueBytes > 0 && this.#queueBytes + bytes > bytesMax) return false;
-    if (key === undefined || !this.#isBlocked) return true;
+    if (this.#queueBytes > 0 && this.#queueBytes - this.#oversizedBytes + bytes > bytesMax) return false;
+    if (key === undefined || !this.isBlocked || this.queue.bytes < this.shortBacklogBytes) return true;
     const before = (this.#blockedBytes ??= new Map()).get(key) ?? 0;
     if (before > 0 && before + bytes > BLOCKED_PART * this.#queueBytesMax) return false;
     this.#blockedBytes.set(key, before + bytes);
@@ -192,13 +219,17 @@ export class Peer {
 
   /** Whether an answer may be queued. */
   get hasRoom(): boolean {
-    return this.#queueBytes < this.#answersBytesMax && this.#unsent === undefined && !this.responses?.isEncoding;
+    return this.#queueBytes < this.#answersBytesMax && !this.#isSending && !this.responses?.isEncoding;
+  }
+
+  get #isSending(): boolean {
+    return this.queue.head < this.#sendingEnd;
   }
 
   /** Queues a part of a response. There was room when the response was started. */
   answer(message: Uint8Array, key: string): void {
     if (message.length > this.sentBytesMax) return this.#tooLarge(key, message.length);
-    this.#queue.push(message);
+    this.queue.push(message);
     this.#queueBytes += message.length;
     this.#answeredBytes += message.length;
   }
@@ -210,17 +241,21 @@ export class Peer {
 
   /** Drops what is queued; returns whether there was anything. */
   discardQueue(): boolean {
-    this.#queueBytes = this.#answeredBytes = 0;
-    this.#blockedBytes = this.lists = undefined;
-    const hadAny = this.#queue.length > 0 || this.#unsent !== undefined;
-    this.#queue = [];
-    this.#unsent = undefined;
+    const hadAny = !this.queue.isEmpty;
+    this.queue.clear();
+    this.#resetLimits();
     return hadAny;
+  }
+
+  #resetLimits(): void {
+    this.#sendingEnd = this.queue.end;
+    this.#queueBytes = this.#answeredBytes = this.#oversizedBytes = 0;
+    this.#blockedBytes = this.lists = undefined;
   }
 
   /** Queues a message that need not arrive; false when there is no room. For a client it may wait `waitMs` for others. */
   postIfRoom(message: Uint8Array, waitMs?: number): boolean {
-    if (this.#queueBytes + message.length > this.#queueBytesMax) return false;
+    if (this.#queueBytes - this.#oversizedBytes + message.length > this.#queueBytesMax) return false;
     this.post(message, undefined, waitMs);
     return true;
   }
@@ -230,37 +265,34 @@ export class Peer {
    * which there is room again.
    */
   flush(send: Send): string[] {
-    this.#sendUnsent(send);
-    if (this.#isBlocked) return [];
-    if (this.#queue.length === 0) return this.#takeDropped();
-    const queue = this.#queue;
-    const nextId = (): number => this.#fragments++;
-    const isLong = this.#queueBytes > this.fragmentBytes;
+    if (!this.queue.isEmpty) this.#send(send);
+    return this.isBlocked ? [] : this.#takeDropped();
+  }
+
+  #send(send: Send): void {
+    const { queue, counts, link } = this;
+    const sendFrame = (frame: Uint8Array): boolean => {
+      counts.bytesOut += frame.length;
+      return send(link, frame);
+    };
+    const wasBlocked = this.isBlocked;
+    queue.flush(sendFrame, (queued, subjects) => this.#passed(queued, subjects));
+    if (wasBlocked || this.#isSending || this.#sendingEnd === queue.end) return;
     const nextMax = this.hasRoom ? FIRST_ANSWERS_BYTES : 2 * this.#answersBytesMax;
     this.#answersBytesMax = Math.min(nextMax, ANSWERS_PART * this.#queueBytesMax);
-    this.discardQueue();
-    if (isLong) this.#unsent = framesOf(queue, nextId, this.fragmentBytes, this.fragmentStarts);
-    else for (const frame of packShared(queue, nextId)) this.#send(send, frame);
-    this.#sendUnsent(send);
-    return this.#isBlocked ? [] : this.#takeDropped();
+    this.#resetLimits();
   }
 
-  #sendUnsent(send: Send): void {
-    while (this.#unsent !== undefined && !this.#isBlocked) {
-      const next = this.#unsent.next();
-      if (next.done === true) this.#unsent = undefined;
-      else this.#send(send, next.value);
-    }
-  }
-
-  #send(send: Send, frame: Uint8Array): void {
-    this.counts.bytesOut += frame.length;
-    if (!send(this.link, frame)) this.#isBlocked = true;
+  /** A message has left ahead of its turn. So nothing of its groups waits before it. */
+  #passed({ position, message }: Queued, subjects: readonly string[]): void {
+    if (position < this.#sendingEnd) return;
+    this.#queueBytes -= message.length;
+    for (const key of subjects) this.#blockedBytes?.delete(key);
   }
 
   /** The transport accepts frames again. */
   drained(): void {
-    this.#isBlocked = false;
+    this.queue.isBlocked = false;
   }
 
   #takeDropped(): string[] {

@@ -197,7 +197,7 @@ export class PeerProtocol {
       case "hello":
         return this.#onHello(peer, message);
       case "features":
-        return void (peer.features = sharedFeatures(this.#core.features, message.bits));
+        return peer.agree(sharedFeatures(this.#core.features, message.bits));
       case "events":
         return gossip.onEvents(peer, message);
       case "sums":

@@ -119,7 +119,8 @@ export class Requests {
       const { asked, prioritized, rested } = peer.requests;
       for (const [key, at] of rested) if (at <= since) rested.delete(key);
       for (const [key, at] of asked) {
-        if (!hasTimedOut(peer.requests, at, now)) continue;
+        // Another peer would send the same large message over the same slow line.
+        if (peer.isReceiving(now) || !hasTimedOut(peer.requests, at, now)) continue;
         peer.progress.lost();
         asked.delete(key);
         prioritized.delete(key);

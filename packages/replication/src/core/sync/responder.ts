@@ -21,6 +21,7 @@ import type { Section } from "../directory/section.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import { type Steps, concatInSteps, lengthOf } from "../steps.ts";
 import type { AntiEntropy } from "./anti-entropy.ts";
+import { Transfers } from "./transfers.ts";
 import { Summaries, differenceFor } from "./summaries.ts";
 
 /** Domains of fewer groups are compared by list. */
@@ -60,22 +61,9 @@ function firstRuns(runs: readonly Run[], queueBytesMax: number): readonly Run[] 
   return excess < 0 ? runs : runs.slice(0, Math.max(1, excess));
 }
 
-/** Lets a peer continue a large response on its next link. */
-export interface ResumableResponses {
-  /** The kept message that the peer has a part of, if it still answers this request. */
-  find(peer: Peer, group: Group, request: WaitingRequest): (SentResponse & { message: Uint8Array }) | undefined;
-  /** Computes the id of a message in steps. Otherwise `add` does that at once. */
-  hash(peer: Peer, message: Uint8Array): Steps;
-  /** The messages of a large response were queued. */
-  add(peer: Peer, messages: readonly Uint8Array[], response: SentResponse): void;
-  /** The peer has received the response about a group. */
-  arrived(peer: Peer, key: string): void;
-}
-
 export class Responder {
   declare readonly sent: SentResponses;
-  /** Of a member that serves clients. */
-  readonly #downloads: () => ResumableResponses | undefined;
+  readonly transfers: Transfers;
   declare readonly summaries: Summaries;
   declare readonly repairs: Repairs;
   readonly newcomer: Newcomer;
@@ -92,10 +80,9 @@ export class Responder {
     antiEntropy: AntiEntropy,
     acknowledgements: Acknowledgements,
     hello: (peer: Peer) => Hello,
-    downloads: () => ResumableResponses | undefined,
   ) {
-    this.#downloads = downloads;
-    this.sent = new SentResponses({ hello, arrived: (peer, key) => this.#downloads()?.arrived(peer, key) });
+    this.transfers = new Transfers(core);
+    this.sent = new SentResponses({ hello, arrived: (...what) => this.transfers.outgoing.arrived(...what) });
     this.summaries = new Summaries(core.smallStateBytes);
     this.newcomer = new Newcomer(core);
     this.#core = core;
@@ -190,7 +177,9 @@ export class Responder {
       });
     const { engine } = group;
     const [run] = omitsRun || engine?.type.hasReplaced?.(engine.state, before) ? [] : (engine?.runsSince(before) ?? []);
-    return run && encodeEvents(group, run, true, durable ? "durable" : "applied");
+    // A large run may still be on its way. If it is not, a comparison brings it in fragments that can be resumed.
+    if (run === undefined || run.bytes.length > peer.fragmentBytes) return undefined;
+    return encodeEvents(group, run, true, durable ? "durable" : "applied");
   }
 
   #sketch(peer: Peer, name: string, from: number, to: number): void {
@@ -287,9 +276,9 @@ export class Responder {
   /** Answers with a message that is in transit, or that a broken link has carried a part of. False if there is none. */
   #continue(peer: Peer, group: Group, request: WaitingRequest): boolean {
     if (!this.sent.covers(peer, group.key, request)) {
-      const kept = this.#downloads()?.find(peer, group, request);
+      const kept = this.transfers.outgoing.find(peer, group, request);
       if (kept === undefined) return false;
-      this.#core.respond(group, () => () => this.#queue(peer, group, [kept.message], kept));
+      this.#core.respond(group, () => () => this.#queue(peer, group, [kept.message], kept.response));
     }
     this.#antiEntropy.tell(peer, group, "answer");
     return true;
@@ -303,8 +292,21 @@ export class Responder {
       peer.answer(message, group.key);
       this.#core.watch.sent(group, message.length);
     }
-    if (large === undefined || !peer.replicates(group)) return;
-    this.#downloads()?.add(peer, messages, large);
+    if (large !== undefined && peer.replicates(group)) this.#track(peer, messages, large);
+  }
+
+  /** Queues a new run for a peer. A large one answers the requests that cross it, and continues on the next link. */
+  push(peer: Peer, { key, epoch }: Group, { actor, firstSeq, lastSeq }: Run, message: Uint8Array): void {
+    const { end } = peer.queue;
+    peer.post(message, key);
+    if (message.length <= peer.fragmentBytes || peer.queue.end === end) return;
+    const before = new VersionVector(firstSeq > 1 ? [[actor, firstSeq - 1]] : []);
+    const vector = new VersionVector([[actor, lastSeq]]);
+    this.#track(peer, [message], { key, request: { epoch, vector: before }, vector });
+  }
+
+  #track(peer: Peer, messages: readonly Uint8Array[], large: SentResponse): void {
+    this.transfers.outgoing.add(peer, messages, large);
     // A released member waits while fragments arrive, so it needs no fence. A released client does not wait.
     if (peer.features.has("fences") || !this.#core.peers.members.has(peer.id)) this.sent.add(peer, large);
   }
@@ -348,7 +350,7 @@ export class Responder {
     const state = { ...engine.meta(), group: refOf(group), whole: theirs.size === 0 };
     const pieces = yield* engine.encodeInSteps(state.whole ? undefined : theirs);
     const message = yield* concatInSteps([encodeStateHead(state, lengthOf(pieces)), ...pieces]);
-    yield* this.#downloads()?.hash(peer, message) ?? [];
+    yield* this.transfers.outgoing.hash(peer, message);
     responses.isEncoding = false;
     // A rollback in a fleet may have given the same events another content.
     if (group.epoch === state.epoch && (group.engine ?? engine) === engine && group.vector.includes(state.vector)) {

@@ -12,6 +12,8 @@ const READ_BYTES_MAX = 1024 * 1024;
  * them.
  */
 const WAITING_MAX = 8192;
+/** So many waiting requests are examined for small groups while a large message is being sent. */
+const LOOKS_MAX = 32;
 
 /** How requests are answered. */
 interface ResponsesEnvironment {
@@ -57,7 +59,8 @@ export class Responses {
     if (peer.hasRoom) responsesOf(peer).coming = undefined;
     if (waiting.size === 0) return urgent.size === 0 ? undefined : urgent.clear();
     // Many at a time: a storage reads them together.
-    if (!peer.hasRoom || reading.size > READS_MAX / 2) return;
+    if (reading.size > READS_MAX / 2) return;
+    if (!peer.hasRoom) return this.#resumeSmall(peer);
     // Reading these has failed.
     for (const group of reading) if (group.phase !== "loading") reading.delete(group);
     let bytes = 0;
@@ -68,6 +71,20 @@ export class Responses {
         if (peer.defers?.(key, true) === true) return;
         bytes += this.#core.groups.get(key)?.bytes ?? 0;
         this.#next(peer, key);
+      }
+    }
+  }
+
+  /** A small group need not wait for the end of a large one. */
+  #resumeSmall(peer: Peer): void {
+    if (!peer.queue.isFragmenting) return;
+    const { waiting, urgent } = responsesOf(peer);
+    for (const line of [urgent, waiting]) {
+      let looks = 0;
+      for (const key of line.keys()) {
+        if (++looks > LOOKS_MAX) break;
+        const group = this.#core.groups.get(key);
+        if (group !== undefined && fitsBeside(peer, group) && peer.defers?.(key, true) !== true) this.#next(peer, key);
       }
     }
   }
@@ -88,7 +105,7 @@ export class Responses {
     this.#core.load(group, () => {
       reading.delete(group);
       if (group.epoch !== request.epoch) this.#environment.end(peer, group);
-      else if (peer.hasRoom) this.#environment.send(peer, group, request);
+      else if (peer.hasRoom || fitsBeside(peer, group)) this.#environment.send(peer, group, request);
       else {
         // Groups that were read at the same time have filled the queue. It goes first, before it is unloaded again.
         wait(peer, group.key, request);
@@ -96,6 +113,12 @@ export class Responses {
       }
     });
   }
+}
+
+/** Whether the response about a group would pass the large message that is being sent. */
+function fitsBeside(peer: Peer, { key, bytes, engine }: Group): boolean {
+  const isSmall = engine?.isLarge !== true && bytes < peer.queue.roomBeside(key);
+  return isSmall && peer.queue.isFragmenting && responsesOf(peer).coming?.key !== key;
 }
 
 /** Lets a request wait. A large state takes longer than a peer waits, and is not to be sent for each repetition. */

@@ -7,7 +7,7 @@ import type { Hello } from "../wire/messages.ts";
 /** Responses tracked for one peer. Only a peer that never replies to fences reaches this; the oldest are dropped. */
 const TRACKED_MAX = 256;
 
-/** A request, and the version vector that its response brings the peer to. */
+/** A request, and the version vector that its response brings the peer to. A pushed run counts as a response. */
 export interface SentResponse {
   readonly key: string;
   readonly request: WaitingRequest;
@@ -16,21 +16,21 @@ export interface SentResponse {
 
 /** The large responses that are in transit on one link. */
 interface InTransit {
-  /** By group key, oldest first, with the number of the fence that follows the response. */
-  readonly responses: Map<string, SentResponse & { readonly fence: number }>;
+  /** Oldest first, with the number of the fence that follows each. */
+  readonly responses: { readonly response: SentResponse; readonly fence: number }[];
   fences: number;
   replies: number;
 }
 
 interface SentResponsesEnvironment {
   hello(peer: Peer): Hello;
-  arrived(peer: Peer, key: string): void;
+  arrived(peer: Peer, response: SentResponse): void;
 }
 
 /**
  * Prevents a large response from being sent twice. On a slow link a peer repeats its request before the response has
  * arrived. Each large response is therefore followed by a fence: a hello that asks for the peer's hello, which every
- * release answers. Links keep their order, so a request that precedes this reply was sent before the response arrived.
+ * release answers. A hello passes no other message, so a request that precedes this reply was sent before the response arrived.
  */
 export class SentResponses {
   readonly #environment: SentResponsesEnvironment;
@@ -42,14 +42,9 @@ export class SentResponses {
 
   /** Call after the messages of a large response are queued. */
   add(peer: Peer, response: SentResponse): void {
-    const link: InTransit = this.#links.get(peer) ?? { responses: new Map(), fences: 0, replies: 0 };
+    const link: InTransit = this.#links.get(peer) ?? { responses: [], fences: 0, replies: 0 };
     this.#links.set(peer, link);
-    link.responses.delete(response.key);
-    link.responses.set(response.key, { ...response, fence: this.#fence(peer, link) });
-    for (const oldest of link.responses.keys()) {
-      if (link.responses.size <= TRACKED_MAX) return;
-      link.responses.delete(oldest);
-    }
+    if (link.responses.push({ response, fence: this.#fence(peer, link) }) > TRACKED_MAX) link.responses.shift();
   }
 
   #fence(peer: Peer, link: InTransit): number {
@@ -58,13 +53,10 @@ export class SentResponses {
   }
 
   /** Returns true if a response in transit answers the request. Sends another fence then, in case the first was lost. */
-  covers(peer: Peer, key: string, { epoch, vector, needsState }: WaitingRequest): boolean {
+  covers(peer: Peer, key: string, request: WaitingRequest): boolean {
     const link = this.#links.get(peer);
-    const sent = link?.responses.get(key);
-    if (link === undefined || sent?.request.epoch !== epoch) return false;
-    if (needsState === true && sent.request.needsState !== true) return false;
-    // A peer that asks for more has refused the response, and one that has its events has received it.
-    if (!vector.includes(sent.request.vector) || vector.includes(sent.vector)) return false;
+    if (link?.responses.some(({ response }) => response.key === key && answers(response, request)) !== true)
+      return false;
     this.#fence(peer, link);
     return true;
   }
@@ -74,10 +66,10 @@ export class SentResponses {
     const link = this.#links.get(peer);
     if (link === undefined) return;
     link.replies++;
-    for (const [key, { fence }] of link.responses) {
-      if (fence > link.replies) return;
-      link.responses.delete(key);
-      this.#environment.arrived(peer, key);
+    for (let [oldest] = link.responses; oldest !== undefined; [oldest] = link.responses) {
+      if (oldest.fence > link.replies) return;
+      link.responses.shift();
+      this.#environment.arrived(peer, oldest.response);
     }
     // Counting restarts, so that a lost fence does not delay all later responses.
     this.forget(peer);
@@ -87,4 +79,10 @@ export class SentResponses {
   forget(peer: Peer): void {
     this.#links.delete(peer);
   }
+}
+
+function answers(sent: SentResponse, { epoch, vector, needsState }: WaitingRequest): boolean {
+  if (sent.request.epoch !== epoch || (needsState === true && sent.request.needsState !== true)) return false;
+  // A peer that asks for more has refused the response, and one that has its events has received it.
+  return vector.includes(sent.request.vector) && !vector.includes(sent.vector);
 }

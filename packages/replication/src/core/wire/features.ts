@@ -5,7 +5,7 @@
 export const FEATURES = [
   // The node accepts groups with any number of actors.
   "many-actors",
-  // Client and server keep the fragments of a message when their link breaks, and name them in the message `resume`.
+  // The node takes small fragments, and knows the message `resume`. Up to 0.3.0, two members do not send it to each other.
   "resume",
   // The member takes part in fences, which tell a responder when a large response has arrived; see `SentResponses`.
   "fences",

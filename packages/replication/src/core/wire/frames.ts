@@ -16,8 +16,8 @@ const FRAME_OVERHEAD = 8;
 /** Bytes of the headers around one fragment, at most. */
 const FRAGMENT_OVERHEAD = 64;
 export const FRAGMENT_BYTES_MAX: number = FRAME_BYTES_MAX - FRAGMENT_OVERHEAD;
-/** On the links of clients. Only a complete frame is a sign of life, so a large one would time out on a slow link. */
-export const CLIENT_FRAGMENT_BYTES: number = 32 * 1024;
+/** On all links, except to members of the first two releases. Nothing passes a fragment, and a broken link loses a partial one. */
+export const FRAGMENT_BYTES: number = 32 * 1024;
 /**
  * Bounds the number of fragments of a message: one for this many bytes of the size limit. Each fragment takes memory,
  * however small it is.
@@ -36,7 +36,7 @@ const PROVEN_PART = 1 / 16;
 
 /** Fragment ids from here on identify a message on any link. Lower ids count on one link. */
 export const RESUMABLE_ID_MIN: number = 2 ** 52;
-/** How many partly received messages each side keeps and names on a client's new link. */
+/** How many partly received messages each side keeps and names on a new link. */
 export const RESUMED_MAX = 4;
 
 /** The id of a message's fragments, and the first fragment that the receiver lacks. */
@@ -52,17 +52,26 @@ const writer = new Writer(1024);
 export function packFrames(messages: readonly Uint8Array[], nextFragmentId: () => number): Uint8Array[] {
   const only = messages.length === 1 ? messages[0] : undefined;
   if (only !== undefined && only.length <= SHORT_BYTES_MAX) return [shortFrame(only)];
+  const fits = (message: Uint8Array): boolean => message.length <= FRAME_BYTES_MAX - FRAME_OVERHEAD;
+  const cut = (message: Uint8Array): Uint8Array[] => (fits(message) ? [message] : fragments(message, nextFragmentId()));
+  const pieces = messages.every(fits) ? messages : messages.flatMap(cut);
   const frames: Uint8Array[] = [];
+  let at = 0;
+  const next = (room: number): Uint8Array | undefined => ((pieces[at]?.length ?? 0) <= room ? pieces[at++] : undefined);
+  while (at < pieces.length) frames.push(packFrame(undefined, next));
+  return frames;
+}
+
+/** One frame: a fragment, if there is one, and then the messages that `next` returns for the room that is left. */
+export function packFrame(
+  fragment: Uint8Array | undefined,
+  next: (room: number) => Uint8Array | undefined,
+): Uint8Array {
+  const bytesMax = Math.min(PACKED_BYTES_MAX + (fragment?.length ?? 0), FRAME_BYTES_MAX - FRAME_OVERHEAD);
+  const formers: (Uint8Array | undefined)[] = [];
   writer.reset();
-  const room = FRAME_BYTES_MAX - FRAME_OVERHEAD;
-  let formers: (Uint8Array | undefined)[] = [];
-  const add = (message: Uint8Array): void => {
-    if (writer.length > 0 && writer.length + message.length > PACKED_BYTES_MAX) {
-      frames.push(writer.take());
-      writer.reset();
-      formers = [];
-    }
-    if (writer.length === 0) writer.byte(FRAME_FORMAT);
+  writer.byte(FRAME_FORMAT);
+  for (let message = fragment ?? next(Infinity); message !== undefined; message = next(bytesMax - writer.length)) {
     const kind = message[0] as number;
     const shared = sharedBytes(formers[kind], message);
     writer.byte(kind);
@@ -70,13 +79,8 @@ export function packFrames(messages: readonly Uint8Array[], nextFragmentId: () =
     writer.uint(message.length - 1 - shared);
     writer.rest(message, 1 + shared);
     formers[kind] = message;
-  };
-  for (const message of messages) {
-    if (message.length <= room) add(message);
-    else for (const fragment of fragments(message, { id: nextFragmentId(), index: 0 })) add(fragment);
   }
-  if (writer.length > 0) frames.push(writer.take());
-  return frames;
+  return writer.take();
 }
 
 let lastPacked: { readonly messages: readonly Uint8Array[]; readonly frames: readonly Uint8Array[] } | undefined;
@@ -103,24 +107,6 @@ function shortFrame(message: Uint8Array): Uint8Array {
   return frame;
 }
 
-/** As `packFrames`, but a large message is cut only as its frames are taken. */
-export function* framesOf(
-  messages: readonly Uint8Array[],
-  nextFragmentId: () => number,
-  fragmentBytes: number = FRAGMENT_BYTES_MAX,
-  starts?: WeakMap<Uint8Array, FragmentStart>,
-): Generator<Uint8Array> {
-  let from = 0;
-  for (const [index, message] of messages.entries()) {
-    if (message.length <= fragmentBytes) continue;
-    yield* packFrames(messages.slice(from, index), nextFragmentId);
-    const start = starts?.get(message) ?? { id: nextFragmentId(), index: 0 };
-    for (const fragment of fragments(message, start, fragmentBytes)) yield* packFrames([fragment], nextFragmentId);
-    from = index + 1;
-  }
-  yield* packFrames(messages.slice(from), nextFragmentId);
-}
-
 /** How many bytes behind their kind two messages share, as far as that is worth while. */
 function sharedBytes(former: Uint8Array | undefined, message: Uint8Array): number {
   if (former === undefined) return 0;
@@ -130,21 +116,15 @@ function sharedBytes(former: Uint8Array | undefined, message: Uint8Array): numbe
   return at <= SHARED_BYTES_MIN ? 0 : at - 1;
 }
 
-function* fragments(
-  message: Uint8Array,
-  start: FragmentStart,
-  size: number = FRAGMENT_BYTES_MAX,
-): Generator<Uint8Array> {
-  const count = Math.ceil(message.length / size);
-  for (let { index } = start; index < count; index++) {
-    yield encodeMessage({
-      kind: "fragment",
-      id: start.id,
-      index,
-      count,
-      bytes: message.subarray(index * size, (index + 1) * size),
-    });
-  }
+function fragments(message: Uint8Array, id: number): Uint8Array[] {
+  const length = Math.ceil(message.length / FRAGMENT_BYTES_MAX);
+  return Array.from({ length }, (_, index) => fragmentOf(message, { id, index }, FRAGMENT_BYTES_MAX));
+}
+
+/** One fragment of a message that is cut every `size` bytes, as a message. */
+export function fragmentOf(message: Uint8Array, { id, index }: FragmentStart, size: number): Uint8Array {
+  const bytes = message.subarray(index * size, (index + 1) * size);
+  return encodeMessage({ kind: "fragment", id, index, count: Math.ceil(message.length / size), bytes });
 }
 
 /** The messages of a frame, still encoded. Throws `CrdtError` `MALFORMED`. */

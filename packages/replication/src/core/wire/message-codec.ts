@@ -443,7 +443,7 @@ function readIntent(reader: Reader): VectorIntent {
 /** Consecutive messages are mostly of one type, and often of one group. */
 let lastGroup: GroupRef = { key: "", type: "-", epoch: 0 };
 
-function readGroup(reader: Reader): GroupRef {
+export function readGroup(reader: Reader): GroupRef {
   const type = reader.stringLike(lastGroup.type);
   if (type !== lastGroup.type && !TYPE_NAME.test(type)) throw malformed("not a type name");
   const epoch = reader.uintMax(SEQ_MAX, "an epoch");
@@ -490,6 +490,7 @@ function readSketch(reader: Reader): Sketch {
   return { kind: "sketch", domain, version, from, cells };
 }
 
-export function isAck(encoded: Uint8Array): boolean {
-  return KINDS[(encoded[0] ?? 0) - 1] === "ack";
+/** The kind of an encoded message. */
+export function kindOf(encoded: Uint8Array): string | undefined {
+  return KINDS[(encoded[0] ?? 0) - 1];
 }

@@ -394,7 +394,7 @@ export interface Refusal {
   readonly bytesMax?: number | undefined;
 }
 
-/** A client or its server has the first fragments of a message from an earlier link; see `PartialMessages`. */
+/** The sender has the first fragments of a message from an earlier link; see `PartialMessages`. */
 export interface Resume {
   readonly kind: "resume";
   readonly id: number;

@@ -1,5 +1,5 @@
 // Bounds the presence of one account. The limits of a single group multiply by the number of its groups.
-import { BudgetMap } from "../budget-map.ts";
+import { BudgetMap } from "../../core/budget-map.ts";
 import { heapBytesMax } from "./heap.ts";
 
 const PRESENCE_PART = 1 / 32;

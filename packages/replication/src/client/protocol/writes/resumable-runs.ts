@@ -5,7 +5,7 @@ import type { Resume } from "../../../core/wire/messages.ts";
 import type { Bundle } from "./bundles.ts";
 
 /**
- * Lets a client continue the upload of a large write on its next link; see `InterruptedUploads` for the server's side. The
+ * Lets a client continue the upload of a large write on its next link; see `KeptFragments` for the server's side. The
  * id of the message is random, because a browser has no synchronous hash. The message is kept with its id, so that the id
  * always stands for the same bytes.
  */
@@ -37,7 +37,7 @@ export class ResumableRuns {
       known = { id: this.#newId(), message: encoded, runs };
     const { id, message } = known;
     for (const run of runs) this.#messages.set(run, known);
-    (server.fragmentStarts ??= new WeakMap()).set(message, { id, index: this.#held.get(id) ?? 0 });
+    (server.queue.starts ??= new WeakMap()).set(message, { id, index: this.#held.get(id) ?? 0 });
     // If the server has dropped its part meanwhile, the retry starts with the first fragment.
     this.#held.delete(id);
     return message;

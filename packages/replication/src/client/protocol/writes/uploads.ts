@@ -24,6 +24,8 @@ const WINDOW_RUNS = 200;
 const WINDOW_BYTES = 512 * 1024;
 /** A longer run is divided, so that a link that breaks loses little. */
 const RUN_BYTES_MAX = 128 * 1024;
+/** So many waiting groups are examined for a write that can pass a large one. */
+const LOOKS_MAX = 256;
 
 export interface UploadsEnvironment
   extends Pick<SyncParts, "antiEntropy">, Omit<BundlesEnvironment, "through" | "resume"> {
@@ -167,10 +169,16 @@ export class Uploads {
   }
 
   flush(server: Peer): void {
+    const unfinished: Group[] = [];
+    let looks = 0;
     for (const group of this.#due) {
-      if (!hasRoom(server)) break;
+      if (!hasRoom(server) && (!server.queue.isTurnToPass || ++looks > LOOKS_MAX)) break;
+      const { end } = server.queue;
       if (this.#send(group)) this.#due.delete(group);
+      else if (server.queue.end > end) unfinished.push(group);
     }
+    // The groups take turns, so that a long backlog of one does not hold up the others.
+    for (const group of unfinished) if (this.#due.delete(group)) this.#due.add(group);
     // The transport takes the queue at the end of this tick, and reports nothing unless that blocks it.
     if (this.#due.size > 0 && !server.isBlocked && (server.queueBytes > 0 || !server.hasRoom)) this.#environment.wake();
   }
@@ -180,7 +188,7 @@ export class Uploads {
     const [engine, server, begun] = [asProvisional(group.engine), this.#environment.recipient(group), this.#of(group)];
     if (begun !== undefined) begun.waiting = undefined;
     if (engine === undefined || server === undefined || engine.unacknowledged.isEmpty) return true;
-    if (!hasRoom(server)) return false;
+    if (!hasRoom(server) && passingRoom(server, group) <= 0) return false;
     // Runs of an earlier process wait for an answer: a copy of this store may have rebased them. So do those to be merged.
     const isFirst = (): boolean =>
       group.epoch === 1 &&
@@ -198,9 +206,8 @@ export class Uploads {
     const next = this.#next(server, group, engine, upload);
     if (next.length === 0) return true;
     const isPart = (run: Run): boolean => this.bundles.noteOf(group, run)?.parts !== undefined;
-    // A released run counts as sent, so it must not wait in the queue. A bundle may need any run of the window.
-    let room = next.some(isPart) ? Infinity : server.fragmentBytes - server.queueBytes;
-    const runs = next.filter((run, index) => (room -= run.bytes.length + messageHeadBytes(engine)) >= 0 || index === 0);
+    const runs = leavingNow(server, group, next, messageHeadBytes(engine), next.some(isPart));
+    if (runs.length === 0) return false;
     const released = this.#environment.sent.release(
       group,
       runs,
@@ -317,4 +324,21 @@ function rewind(upload: Upload, runs: readonly Run[], part: Run): void {
 /** Whether a message that is queued now leaves in this tick. A longer queue leaves only as fast as the transport takes it. */
 function hasRoom(server: Peer): boolean {
   return !server.isBlocked && server.hasRoom && server.queueBytes < server.fragmentBytes;
+}
+
+/** How many bytes of a group would leave in this tick although the link has a backlog. */
+function passingRoom({ queue }: Peer, { key }: Group): number {
+  return queue.isTurnToPass ? queue.roomBeside(key) : 0;
+}
+
+/**
+ * The first of these runs that would begin to leave in this tick. A released run counts as sent, so it must not wait in the
+ * queue. `needsAll`: a bundle may need any run of the window.
+ */
+function leavingNow(server: Peer, group: Group, runs: Run[], headBytes: number, needsAll: boolean): Run[] {
+  const isFirst = hasRoom(server);
+  if (isFirst && needsAll) return runs;
+  let room = isFirst ? server.fragmentBytes - server.queueBytes : passingRoom(server, group);
+  const fitting = runs.filter((run, index) => (room -= run.bytes.length + headBytes) >= 0 || (isFirst && index === 0));
+  return needsAll && fitting.length < runs.length ? [] : fitting;
 }

@@ -1,5 +1,5 @@
-import { RESUMABLE_ID_MIN, RESUMED_MAX, type Reassembly } from "../../core/wire/frames.ts";
-import { encodeMessage } from "../../core/wire/message-codec.ts";
+import { RESUMABLE_ID_MIN, RESUMED_MAX, type Reassembly } from "../wire/frames.ts";
+import { encodeMessage } from "../wire/message-codec.ts";
 
 /** Fragments that no sender has continued after this time on one link are dropped. */
 const KEPT_MS = 10 * 60_000;
@@ -10,7 +10,7 @@ interface Sender {
 }
 
 /**
- * The received fragments of messages whose link broke. The receiver names them on the next link; see `Downloads` and
+ * The received fragments of messages whose link broke. The receiver names them on the next link; see `KeptMessages` and
  * `ResumableRuns` for the senders.
  */
 export class PartialMessages {
