@@ -4,6 +4,7 @@ import { firstVisit } from "./first-visit.ts";
 import { brokenLink, encrypted, largeDocument, largeTable, largeWrite } from "./slow-link.ts";
 import { missedEdits } from "./missed-edits.ts";
 import { gossip } from "./gossip.ts";
+import { breakingLink, throttledLink, writeBeside } from "./poor-link.ts";
 import { start } from "./start.ts";
 import type { Row } from "./system.ts";
 import { increment, pageLoads, reconnect } from "./writers.ts";
@@ -15,6 +16,9 @@ export const ROWS: Readonly<Record<string, Row>> = {
   encrypted,
   "large-write": largeWrite,
   "broken-link": brokenLink,
+  "breaking-link": breakingLink,
+  "throttled-link": throttledLink,
+  "write-beside": writeBeside,
   "missed-edits": missedEdits,
   gossip,
   "page-loads": pageLoads,

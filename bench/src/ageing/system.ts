@@ -25,7 +25,7 @@ export type Row = (select: (...names: SystemName[]) => SystemName[]) => Promise<
 /** What members and clients have in common. */
 export type AnyNode = Awaited<ReturnType<typeof createClient>>;
 
-export type Entry = readonly [key: string, row: Readonly<Record<string, string | number | boolean>>];
+export type Entry = readonly [key: string, row: Readonly<Record<string, Uint8Array | string | number | boolean>>];
 
 /** A group or document with rows by key. */
 export interface Document {
