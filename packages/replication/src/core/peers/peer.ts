@@ -145,7 +145,8 @@ export class Peer {
   agree(features: ReadonlySet<Feature>): void {
     this.features = features;
     this.queue.overtakes = features.has("resume");
-    if (features.has("resume") && !this.queue.isFragmenting)
+    // A message keeps the size of its fragments once it is queued.
+    if (features.has("resume") && this.queue.bytes <= this.fragmentBytes)
       this.fragmentBytes = Math.min(this.fragmentBytes, FRAGMENT_BYTES);
   }
 

@@ -43,7 +43,8 @@ interface LinkMessages {
 export class KeptMessages {
   readonly #core: CoreEnvironment;
   readonly #links = new WeakMap<Peer, LinkMessages>();
-  readonly #ids = new WeakMap<Uint8Array, number>();
+  /** A pushed run goes to many peers, and is hashed once. */
+  readonly #ids = new WeakMap<Uint8Array, { readonly id: number; readonly fragmentBytes: number }>();
   /** By peer and message id. */
   readonly kept: BudgetMap<KeptMessage> = new BudgetMap();
 
@@ -90,7 +91,7 @@ export class KeptMessages {
 
   /** Computes the id of a message in steps. Otherwise `add` does that at once. */
   *hash(peer: Peer, message: Uint8Array): Steps {
-    if (!this.#isResumable(peer, message) || this.#ids.has(message)) return;
+    if (!this.#isResumable(peer, message) || this.#ids.get(message)?.fragmentBytes === peer.fragmentBytes) return;
     const hash = createHash();
     // Fragments of another size would not fit the peer's.
     hash.update(new TextEncoder().encode(`${peer.fragmentBytes} `));
@@ -100,7 +101,7 @@ export class KeptMessages {
     }
     const digest = hash.digest();
     const bits = Number(new DataView(digest.buffer, digest.byteOffset).getBigUint64(0) % BigInt(RESUMABLE_ID_MIN));
-    this.#ids.set(message, RESUMABLE_ID_MIN + bits);
+    this.#ids.set(message, { id: RESUMABLE_ID_MIN + bits, fragmentBytes: peer.fragmentBytes });
   }
 
   /** The messages were queued. */
@@ -110,7 +111,7 @@ export class KeptMessages {
 
   #add(peer: Peer, message: Uint8Array, response: SentResponse): void {
     Array.from(this.hash(peer, message));
-    const id = this.#ids.get(message) as number;
+    const id = this.#ids.get(message)?.id as number;
     const { held, starts, sent } = this.#of(peer);
     starts.set(message, { id, index: held.get(id) ?? 0 });
     held.delete(id);

@@ -74,6 +74,7 @@ export function subjectsOf(message: Uint8Array): Subjects {
       return { rank: "control", names: [] };
     case "want":
       return notice();
+    case "outside":
     case "selections":
     case "levels":
       return { rank: "barrier", names: [RIGHTS] };
