@@ -7,13 +7,19 @@ import { StorageError } from "../error.ts";
 
 export async function loadLevel(): Promise<typeof LevelPackage> {
   try {
-    return await import("level");
+    return checkLevel(await import("level"));
   } catch (cause) {
     // Turbopack leaves an import to the runtime only if its specifier is a literal.
-    return await import(/* webpackIgnore: true */ "level").catch(() =>
-      loadInstalled<typeof LevelPackage>("level", cause),
-    );
+    return await import(/* webpackIgnore: true */ "level")
+      .then(checkLevel)
+      .catch(() => loadInstalled<typeof LevelPackage>("level", cause));
   }
+}
+
+/** In a bundle, a module that has failed to load once may be empty at the next import. */
+function checkLevel(loaded: typeof LevelPackage): typeof LevelPackage {
+  if (typeof loaded.Level !== "function") throw new Error("the bundled copy of level has failed to load");
+  return loaded;
 }
 
 export async function loadLmdb(): Promise<typeof LmdbPackage> {
@@ -37,7 +43,7 @@ async function loadInstalled<Package>(name: string, cause: unknown): Promise<Pac
   try {
     return (await import(/* webpackIgnore: true */ /* @vite-ignore */ name)) as Package;
   } catch {
-    const remedy = `run "npm install ${name}"; in a bundled program, also mark ${name} as external`;
+    const remedy = `run "npm install ${name}"; in a bundled program, also mark ${name} as external, or see "Bundling a Node.js program" in the manual`;
     throw new StorageError("INVALID_OPTIONS", `this storage needs the package ${name}: ${remedy}`, { cause });
   }
 }

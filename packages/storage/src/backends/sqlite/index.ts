@@ -18,11 +18,12 @@ import { CommitQueue } from "../commit-queue.ts";
 import { explainDiskError } from "../disk-error.ts";
 import { StorageError } from "../../error.ts";
 import type { PackedOp } from "./engine.ts";
-import { SqliteThread } from "./thread.ts";
+import { type SqliteConnection, connect } from "./connection.ts";
 
 /**
  * Returns a SQLite backend in the directory `location`. It needs `node:sqlite` (Node.js 22.13 or later), and runs on a
- * worker thread. If that crashes, operations in flight fail with `IO`, and the next one restarts it.
+ * worker thread. If that crashes, operations in flight fail with `IO`, and the next one restarts it. In a bundled
+ * program, it runs on the calling thread.
  *
  * Throws `INVALID_OPTIONS`. `open` fails with `LOCKED` if another process has the file open, and with `IO` without
  * `node:sqlite`.
@@ -56,8 +57,8 @@ class SqliteBackend extends StorageBackend {
   readonly #files: SecretFiles | undefined;
   readonly #writes = new CommitQueue<SqliteWrite>((writes) => this.#commit(writes));
   #unlock: (() => void) | undefined;
-  #thread: SqliteThread | undefined;
-  #starting: Promise<SqliteThread> | undefined;
+  #thread: SqliteConnection | undefined;
+  #starting: Promise<SqliteConnection> | undefined;
 
   constructor(location: string) {
     super();
@@ -87,13 +88,13 @@ class SqliteBackend extends StorageBackend {
     this.#unlock = unlock;
   }
 
-  async #start(): Promise<SqliteThread> {
-    this.#thread = await SqliteThread.start(await prepareDirectory(this.#location, "data.sqlite"));
+  async #start(): Promise<SqliteConnection> {
+    this.#thread = await connect(await prepareDirectory(this.#location, "data.sqlite"));
     return this.#thread;
   }
 
   /** The thread of the database; another one when it has crashed. */
-  async #live(): Promise<SqliteThread> {
+  async #live(): Promise<SqliteConnection> {
     if (this.#thread !== undefined && !this.#thread.hasEnded) return this.#thread;
     this.#starting ??= this.#start().finally(() => (this.#starting = undefined));
     return await this.#starting;

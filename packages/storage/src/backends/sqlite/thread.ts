@@ -20,9 +20,6 @@ interface Waiting {
   reject(error: Error): void;
 }
 
-/** The compiler leaves URLs alone, so this is named as the file that runs. */
-const WORKER = new URL(import.meta.url.endsWith(".ts") ? "worker.ts" : "worker.js", import.meta.url);
-
 /** A SQLite database on a thread of its own. The process ends without waiting for it, unless a call is under way. */
 export class SqliteThread {
   readonly #worker: Worker;
@@ -31,8 +28,8 @@ export class SqliteThread {
   #end: Error | undefined;
 
   /** Starts a thread and opens the database on it. Rejects with the engine's error. */
-  static async start(path: string): Promise<SqliteThread> {
-    const thread = new SqliteThread(path);
+  static async start(worker: URL, path: string): Promise<SqliteThread> {
+    const thread = new SqliteThread(worker, path);
     try {
       await thread.call("open");
     } catch (error) {
@@ -42,11 +39,11 @@ export class SqliteThread {
     return thread;
   }
 
-  private constructor(path: string) {
+  private constructor(worker: URL, path: string) {
     // What the process was started with, such as `--input-type`, is not for a file. Node.js 22 would print a warning
     // about `node:sqlite` from the thread, past the log of the process. Deno rejects this flag.
     const execArgv = "Deno" in globalThis ? [] : ["--disable-warning=ExperimentalWarning"];
-    this.#worker = new Worker(WORKER, { name: "coppice-sqlite", workerData: { path }, execArgv });
+    this.#worker = new Worker(worker, { name: "coppice-sqlite", workerData: { path }, execArgv });
     this.#worker.unref();
     this.#worker.on("message", (answer: Answer) => this.#settle(answer));
     this.#worker.on("error", (error: unknown) => this.#fail(new Error("the SQLite thread crashed", { cause: error })));
