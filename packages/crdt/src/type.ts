@@ -272,6 +272,11 @@ export interface Encryption<State> {
   ): void;
   /** A node calls this with its driver for each type in its options, and before and after it opens a group. */
   attend?(driver: object, isOpen?: boolean): void;
+  /**
+   * A node calls this after an attempt to decrypt a group that it opens. If that has left a checkpoint locked, it loads what the
+   * device could read before. The node then tries again.
+   */
+  recall?(driver: object): Promise<void> | undefined;
   /** Its functions are called after any key ring has got keys. */
   keyWatchers?: Set<() => void>;
   /** The most bytes that `settle` will make of the open event. */

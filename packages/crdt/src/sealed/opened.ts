@@ -30,12 +30,13 @@ export class Opened {
   /** Decrypted changes that follow a box that is not open: by actor and sequence number. */
   readonly #waiting = new Map<Actor, Map<number, OpenBox>>();
 
-  constructor(boxes: BoxSet, type: AnyCrdtType, keys: BoxKeys) {
+  constructor(boxes: BoxSet, type: AnyCrdtType, keys: BoxKeys, recalled: readonly Box[] = []) {
     this.boxes = boxes;
     this.type = type;
     this.keys = keys;
     this.state = type.create();
     this.take(boxesOf(boxes), undefined);
+    this.recall(recalled);
     // Yjs has tidied up formatting while it was opened, which is no reason to write.
     this.writer.isQuiet = true;
   }
@@ -83,6 +84,15 @@ export class Opened {
     }
     if (hasOpened) this.#applyWaiting(touched);
     if (checkpoints.length > 0) this.#compact();
+  }
+
+  /** Opens boxes that a checkpoint has replaced. Those that stay closed do not count as locked. */
+  recall(boxes: readonly Box[]): void {
+    if (boxes.length === 0) return;
+    const { isQuiet } = this.writer;
+    this.take(boxes, undefined);
+    this.#compact();
+    this.writer.isQuiet = isQuiet;
   }
 
   /** Continues with other keys, and tries the locked boxes again. */

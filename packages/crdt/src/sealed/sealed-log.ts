@@ -8,6 +8,8 @@ import { type Box, damaged, isCheckpoint, readBox } from "./box.ts";
 export interface SealedState extends BoxSet {
   /** The decrypted state, in memory only; undefined without a key. */
   opened: { take(boxes: readonly Box[], touched: Set<string> | undefined): void } | undefined;
+  /** @internal Boxes that a locked checkpoint has replaced. This device shows them, and does not replicate them. */
+  recalled?: readonly Box[];
   /** @internal Called after checkpoints of others were added, with the boxes from before. */
   onCheckpoints?: (former: Box[], checkpoints: Box[]) => void;
 }

@@ -2,7 +2,7 @@
 import { CrdtError } from "../error.ts";
 import type { AnyCrdtType } from "../type.ts";
 import { type BoxSet, addBox, boxesOf, decodeBoxes, encodeBoxes } from "./box-set.ts";
-import type { Box } from "./box.ts";
+import { type Box, replaces } from "./box.ts";
 import type { SealedState } from "./sealed-log.ts";
 import { openedOf } from "./sealed-type.ts";
 
@@ -25,6 +25,12 @@ function supersedes(state: SealedState, body: Uint8Array): boolean {
   const isInOpen = ({ actor, seq }: Box): boolean => open.some(({ covers }) => covers.covers(actor, seq));
   const boxes = decodeBoxes(body);
   return open.length === state.checkpoints.length ? shows(state, boxes) : boxes.every(isInOpen);
+}
+
+function recall(state: SealedState, bodies: readonly Uint8Array[]): void {
+  const isReplaced = (box: Box): boolean => state.checkpoints.some((checkpoint) => replaces(checkpoint, box));
+  state.recalled = bodies.flatMap((body) => decodeBoxes(body)).filter(isReplaced);
+  if (state.opened !== undefined) openedOf(state).recall(state.recalled);
 }
 
 function guard(state: SealedState, device: CheckpointGuard): void {
@@ -57,6 +63,9 @@ export const sealedState: {
   underOldKeys(state: SealedState): number;
   /** Whether a state has all writes of an encoded one, and would show them after a restart. */
   supersedes(state: SealedState, body: Uint8Array): boolean;
+  hasLockedCheckpoint(state: SealedState): boolean;
+  /** Shows the writes of encoded states that `guard` has reported. */
+  recall(state: SealedState, bodies: readonly Uint8Array[]): void;
   /** Reports when a checkpoint that the device cannot decrypt replaces boxes that it can. Only the first call counts. */
   guard(state: SealedState, device: CheckpointGuard): void;
   /**
@@ -69,6 +78,8 @@ export const sealedState: {
   hasOnlyStrays: (state) => openedOf(state).hasOnlyStrays,
   underOldKeys: (state) => openedOf(state).countOld(),
   supersedes,
+  hasLockedCheckpoint: (state) => state.checkpoints.some((box) => !shows(state, [box])),
+  recall,
   guard,
   reseal(state) {
     const { writer, vector } = openedOf(state);

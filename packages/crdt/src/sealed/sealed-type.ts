@@ -23,6 +23,8 @@ export interface Sealing {
   nameOf(group: string): string;
   /** See `Encryption.attend`. A type that is bound to a group passes the result of `keysOf`. */
   attend?(driver: object, use?: { readonly group: string; readonly keys: Keys; readonly isOpen: boolean }): void;
+  /** See `Encryption.recall`. */
+  recall?(driver: object, group: string): Promise<void> | undefined;
   /** For tests, which need frequent checkpoints. */
   readonly tailBytesMin?: number;
 }
@@ -50,6 +52,7 @@ export function sealedType<Value, Mutator extends View, View>(
     const boxKeys = new BoxKeys(sealing.cipher, keys.map((key) => boxKey(binding, key)) as unknown as Keys);
     const type = withKeys(binding, boxKeys);
     type.encryption.attend = (driver, isOpen = false) => sealing.attend?.(driver, { group, keys, isOpen });
+    type.encryption.recall = (driver) => sealing.recall?.(driver, group);
     return { ...type, messages: messageCipher(boxKeys), forGroup };
   };
   let unbound: Sealed | undefined;
@@ -182,7 +185,7 @@ function withKeys(binding: Binding, keys: BoxKeys): Sealed {
 }
 
 function decrypt({ inner, sealing }: Binding, state: SealedState, keys: BoxKeys): Opened {
-  const opened = new Opened(state, inner, keys);
+  const opened = new Opened(state, inner, keys, state.recalled);
   opened.writer.tailBytesMin = sealing.tailBytesMin ?? TAIL_BYTES_MIN;
   return opened;
 }
@@ -208,7 +211,7 @@ function unlock(
     return;
   }
   if (!isSameType) throw noKey(binding, `it is open on this node as ${opened.type.name}, not ${binding.inner.name}`);
-  check(() => boxesOf(state).some((box) => keys.open(box) !== undefined));
+  check(() => [...boxesOf(state), ...(state.recalled ?? [])].some((box) => keys.open(box) !== undefined));
   const list = merge(opened.keys.list, keys.list);
   if (!isSameList(list, opened.keys.list)) opened.rekey(new BoxKeys(keys.cipher, list), touched);
 }

@@ -77,6 +77,12 @@ export class DeviceKeys {
     return better && !attached.includes(list) ? [...better, ...list] : list;
   }
 
+  /** See `Encryption.recall`. */
+  recall(key: string): Promise<void> | undefined {
+    const group = this.#driver.core.groups.get(key);
+    return group && this.#copies.recall(group);
+  }
+
   hasRing(key: string): boolean {
     return !!this.#uses.get(key)?.ring;
   }

@@ -1,5 +1,5 @@
 // Sets aside what a device can read of a group when a checkpoint that it cannot decrypt replaces it. The replicated state
-// cannot keep those boxes, since it must be equal on all nodes.
+// cannot keep those boxes, since it must be equal on all nodes. The device shows the copy until the key arrives.
 import { type AnyCrdtType, type SealedState, sealedLog, sealedState } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
@@ -37,22 +37,45 @@ export class ReadableCopies {
     });
   }
 
+  /** Adds the copies of a loaded group to what it shows. Returns undefined if all its checkpoints are decrypted. */
+  recall(group: Group): Promise<void> | undefined {
+    const state = group.engine?.typeName === sealedLog.name ? (group.engine.state as SealedState) : undefined;
+    if (state === undefined || !sealedState.hasLockedCheckpoint(state)) return undefined;
+    const report = (error: unknown): void => {
+      const message = `the readable copy of group ${formatGroupId(group.id)} was not read: ${String(error)}`;
+      if (!this.#driver.isStopped) this.#driver.notice("STORAGE_FAILED", message, { group: group.id });
+    };
+    return this.#read(group)
+      .then((copies) => sealedState.recall(state, [...copies.values()]))
+      .catch(report);
+  }
+
+  /** The copies of a group's present epoch, by serial. */
+  async #read({ id, epoch }: Group): Promise<Map<number, Uint8Array>> {
+    const copies = new Map<number, Uint8Array>();
+    for await (const page of (await this.#driver.committed()).listSuperseded({ id })) {
+      for (const { serial = 0, ...copy } of page) {
+        if (copy.epoch === epoch && Math.floor(serial / FIRST_SERIAL) === 1) copies.set(serial, copy.body);
+      }
+    }
+    return copies;
+  }
+
   /** Removes the copies of a group that is readable again. After a failure, the next `open` does so. */
   dropNeedless(group: Group): void {
     this.#drop(group).catch(() => {});
   }
 
-  async #drop({ id, engine }: Group): Promise<void> {
+  async #drop(group: Group): Promise<void> {
+    const { id, engine, epoch } = group;
     const driver = this.#driver;
     const state = engine?.state as SealedState;
     if (state.checkpoints.length === 0) return;
-    for await (const page of (await driver.committed()).listSuperseded({ id })) {
-      for (const { epoch, serial = 0, body } of page) {
-        const isCopy = epoch === engine?.epoch && Math.floor(serial / FIRST_SERIAL) === 1;
-        if (!isCopy || !sealedState.supersedes(state, body)) continue;
-        await removeSuperseded(driver, id, epoch, serial);
-        driver.tellTick();
-      }
+    for (const [serial, body] of await this.#read(group)) {
+      if (!sealedState.supersedes(state, body)) continue;
+      await removeSuperseded(driver, id, epoch, serial);
+      delete state.recalled;
+      driver.tellTick();
     }
   }
 }

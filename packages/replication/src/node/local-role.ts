@@ -108,7 +108,13 @@ export class LocalRole implements Role {
       while (group.isLoading) await nextMove(driver, group, signal, true);
       driver.checkOpen();
       checkLoaded(group);
-      core.table.unlock(group, type, allowLocked);
+      const recalling = type.encryption && unlockOrRecall(driver, group, type, allowLocked);
+      if (recalling !== undefined) {
+        await abortable(recalling, signal);
+        driver.checkOpen();
+        checkLoaded(group);
+        core.table.unlock(group, type, allowLocked);
+      }
       type.encryption?.attend?.(driver, true);
       if (isUnknownToAll && former === undefined && group.isEmpty) group.isCompared = true;
       return new Replica(type, host, allowLocked);
@@ -275,4 +281,19 @@ export class LocalRole implements Role {
   checkMember(group: Group): void {
     this.#hooks.checkMember?.(group);
   }
+}
+
+/** Decrypts a loaded group. If it returns a promise, the caller decrypts again after it; see `Encryption.recall`. */
+function unlockOrRecall(
+  driver: Driver,
+  group: Group,
+  type: AnyCrdtType,
+  allowLocked: boolean,
+): Promise<void> | undefined {
+  try {
+    driver.core.table.unlock(group, type, allowLocked);
+  } catch (error) {
+    return type.encryption?.recall?.(driver) ?? Promise.reject(error);
+  }
+  return type.encryption?.recall?.(driver);
 }

@@ -99,7 +99,8 @@ export function sealed<Value, Mutator extends View, View>(
     };
     device.use(use.group, { type: current, ring }, use.isOpen, use.keys);
   };
-  const result = sealedType(type, { cipher, keysOf, nameOf, attend });
+  const recall: Sealing["recall"] = (driver, group) => DeviceKeys.of(driver).recall(group);
+  const result = sealedType(type, { cipher, keysOf, nameOf, attend, recall });
   (result as Required<typeof result>).encryption.keyWatchers = keyWatchers;
   rings.get(keys)?.types.set(type.name, result);
   return result;

@@ -460,6 +460,37 @@ describe("a checkpoint under an unknown key", () => {
     },
   );
 
+  it.for([false, true])(
+    "is shown as before after a restart, and takes writes (allowLocked: %s)",
+    async (allowLocked) => {
+      await using keeper = await Keeper.start();
+      let node = await keeper.member("a", keeper.disk("a"));
+      const ring = await ringOf(K1);
+      let replica = await node.open(ID, sealed(map, ring));
+      const newer = await ringOf(K1);
+      const key = await newer.rotate();
+      const other = await (await keeper.client("b")).open(ID, sealed(map, newer));
+      const readable: Record<string, string> = {};
+      for (const name of ["a", "b"]) {
+        await replica.mutate((m) => m.set(name, (readable[name] = "1")), SENT);
+        await until(() => other.value()).toMatchObject(readable);
+        await other.mutate((m) => m.set("hidden", name), SENT);
+        await reseal(other, SENT);
+        await keeper.level([node]);
+        await node.close();
+        node = await keeper.member("a", keeper.disk("a"));
+        await expect(node.open(ID, sealed(map, [K2]))).rejects.toMatchObject(NO_KEY);
+        replica = await node.open(ID, sealed(map, ring), { allowLocked });
+        await replica.synced();
+        expect([replica.value(), sealStatus(replica).locked]).toEqual([readable, 1]);
+      }
+      await other.mutate((m) => m.delete("a"), SENT);
+      await ring.add(key);
+      await until(() => replica.value()).toEqual({ b: "1", hidden: "b" });
+      await until(() => node.superseded()).toEqual([]);
+    },
+  );
+
   it("leaves no copy if the ring has got the key since the group was closed", async () => {
     await using keeper = await Keeper.start();
     const [node, ring] = [await keeper.member("a"), await ringOf(K1)];
