@@ -48,6 +48,8 @@ export interface TransportContext {
   readonly events: TransportEvents;
   /** For the transport of `clients`: the id that the node has from its other transport. */
   readonly id?: PeerId | undefined;
+  /** For the transport of `clients`: the addresses of that other transport. */
+  readonly memberAddresses?: readonly string[] | undefined;
   /** 16 hexadecimal digits, fresh for this process. */
   readonly incarnation: string;
   /** A small secret kept with the node's data, such as a private key. */
@@ -99,7 +101,19 @@ export interface Transport {
    */
   dialAnother?(): boolean;
   /** The peers that were removed from the network, once started. Automatic collection does not wait for them. */
-  readonly bans?: { isBanned?(peer: PeerId): boolean; onChange(fn: () => void): () => void } | undefined;
+  readonly bans?:
+    | {
+        isBanned?(peer: PeerId): boolean;
+        onChange(fn: () => void): () => void;
+        /** The node sets this property if it exists. Called when this device leaves its members, or returns after a removal. */
+        onDiscard?: (() => void) | undefined;
+      }
+    | undefined;
+  /**
+   * Whether this node pairs with its peers, is set up to dial them, or only waits for them, which is the default. Of two nodes
+   * that were always alone, this tells which one joins the other.
+   */
+  readonly approach?: "waits" | "dials" | "pairs";
   /** Ends all links and listeners; idempotent. */
   stop(): Promise<void>;
 }

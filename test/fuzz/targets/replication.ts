@@ -1,4 +1,4 @@
-import { createActor } from "@coppice/crdt";
+import { createActor, VersionVector } from "@coppice/crdt";
 import {
   type Message,
   Reassembly,
@@ -47,6 +47,13 @@ const RARE: readonly Message[] = [
     durable: true,
   },
   { kind: "broadcast", key: "sa!", origin: "n1", clock: 7, message: Uint8Array.of(1, 2) },
+  { kind: "outside", approach: "pairs" },
+  {
+    kind: "objection",
+    isOverruled: false,
+    group: { key: "sa!", type: "g-counter", epoch: 1 },
+    vector: new VersionVector(),
+  },
   { kind: "checksums", id: 3, isReply: true, buckets: 1, sums: new Uint8Array(8) },
   { kind: "check", key: "sa!", epoch: 1, id: 3, isReply: true, digest: [1, 2], hash: "ab" },
   { kind: "more", domain: "a", version: 2, from: 64, upto: 96 },

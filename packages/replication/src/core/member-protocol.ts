@@ -40,6 +40,7 @@ import { Confirmations } from "./sync/confirmations.ts";
 import { Handover } from "./sync/handover.ts";
 import { type MemberLists, memberLists } from "./sync/member-lists.ts";
 import type { ReadHandle } from "./sync/member-reads.ts";
+import { OutsideDeletions } from "./sync/outside-deletions.ts";
 import { SERVER_HELLO } from "./sync/peer-protocol.ts";
 import { Responder, type ResumableResponses } from "./sync/responder.ts";
 import { MemberSections } from "./sync/sections.ts";
@@ -93,6 +94,7 @@ export class MemberProtocol implements CoreRole {
   declare readonly lists: MemberLists;
   declare readonly collection: Collection;
   declare readonly restores: AwaitedRestores;
+  declare readonly outside: OutsideDeletions;
   readonly changes: ChangeLog = new ChangeLog();
   /** Events written here, received by gossip, and received by anti-entropy. */
   readonly applied: Record<"local" | "gossip" | "repair", number> = { local: 0, gossip: 0, repair: 0 };
@@ -148,6 +150,7 @@ export class MemberProtocol implements CoreRole {
       { ...environment, snapshot: (group) => owner.requestSnapshot(group) },
       this.#stability,
     );
+    this.outside = new OutsideDeletions(environment, this.collection.known);
     antiEntropy.sections = new MemberSections(core);
     environment.catchUp.choose = choosePeer;
     core.peers.selectors = new Selectors();
@@ -226,6 +229,7 @@ export class MemberProtocol implements CoreRole {
     this.restores.enters(group, epoch);
     // A tombstone lists the events that were deleted on purpose.
     if (theirs?.includes(group.vector) === true) return false;
+    if (this.outside.isSuspect(key, epoch)) return true;
     const { peers } = this.#environment.core;
     const keepsAll = ({ requests }: Peer): boolean => {
       const heard = requests.restored.get(key);
@@ -310,6 +314,7 @@ export class MemberProtocol implements CoreRole {
     }
     this.clients?.pace();
     this.clock.tick();
+    this.outside.tick();
     this.responder.newcomer.tick();
     if (now < this.#compareAt) return;
     this.#compareAt = now + syncIntervalMs;
@@ -340,11 +345,14 @@ export class MemberProtocol implements CoreRole {
   }
 
   greeted(peer: Peer): void {
+    this.clock.greeted(peer);
+    this.outside.greeted(peer);
     peer.post(encodeAnyMessage({ kind: "limit", messageBytesMax: this.#environment.limits.messageBytesMax }));
   }
 
   admit(peer: Peer, message: Message): Message | undefined {
     this.#quiet.heard(peer, message);
+    if (!this.outside.admits(peer, message)) return undefined;
     return this.membership.admit(peer, message);
   }
 
@@ -405,6 +413,10 @@ export class MemberProtocol implements CoreRole {
         return this.confirmations.onPoint(peer, message);
       case "known":
         return this.collection.census.onKnown(peer, message);
+      case "outside":
+        return this.outside.onOutside(peer, message.approach);
+      case "objection":
+        return this.outside.onObjection(peer, message);
       case "more":
         return this.responder.onMore(peer, message);
       case "summary":

@@ -74,6 +74,7 @@ export class MemberRole extends LocalRole {
     await super.start(former, signal);
     this.#services.firstCopy = this.#stored?.firstCopy();
     if (this.#services.firstCopy?.isNewMember === true) members.responder.newcomer.begin();
+    if (this.#stored !== undefined) this.#guardJoining(this.#stored);
     this.driver.core.table.changeListeners.add((key) => this.subdocuments.changed(key));
     if (options.clients !== undefined) {
       const events = await serveClients(this.driver, this.#services, options.clients, (id) =>
@@ -89,6 +90,18 @@ export class MemberRole extends LocalRole {
     if (bans !== undefined) this.driver.onStop(bans.onChange(forgetBanned));
     // The next run should find a new peer after a crash, too. A member cannot be forgotten before its link has ended.
     subscriptions.peers.add((event) => (event === "join" ? void this.#storeAddresses() : forgetBanned()));
+  }
+
+  #guardJoining({ outsideCause, saveOutside }: StoredMembers): void {
+    const { transport } = this.driver.options;
+    const { members, firstCopy } = this.#services;
+    members.outside.start(
+      { approach: () => transport?.approach ?? "waits", save: saveOutside },
+      outsideCause,
+      firstCopy?.isNewMember === true,
+    );
+    const bans = transport?.bans;
+    if (bans !== undefined && "onDiscard" in bans) bans.onDiscard = () => members.outside.removed();
   }
 
   async #storeAddresses(): Promise<void> {

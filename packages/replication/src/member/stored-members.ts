@@ -1,8 +1,9 @@
-// What a member remembers of its cluster across restarts, in three of its small files. All are JSON.
+// What a member remembers of its cluster across restarts, in four of its small files. All are JSON.
 import type { NodeRecord } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../bytes.ts";
 import type { Collection } from "../core/sync/collection.ts";
 import type { FormerLineage } from "../core/sync/lineage.ts";
+import type { OutsideCause } from "../core/sync/outside-deletions.ts";
 import type { Driver } from "../node/driver.ts";
 import { FirstCopy } from "./first-copy.ts";
 import { announcedPeers } from "./known-peers.ts";
@@ -13,10 +14,14 @@ const MEMBERS_FILE = "known-members";
 const LINEAGE_FILE = "lineage";
 /** `groups`: how many an unfinished first copy expects, or 0. */
 const FIRST_COPY_FILE = "first-copy";
+/** `cause`: present while the node has deletions from outside the membership; see `outside-deletions.ts`. */
+const OUTSIDE_FILE = "outside";
 
 export interface StoredMembers {
   /** Call it once, after the stored groups are listed. */
   firstCopy(): FirstCopy;
+  readonly outsideCause: OutsideCause | undefined;
+  readonly saveOutside: (cause: OutsideCause | undefined) => void;
   /** Waits for the writes under way. */
   flush(): Promise<void>;
 }
@@ -40,7 +45,10 @@ export async function keepKnownMembers(
   await processes.flush();
   const copy = new JsonFile(driver, FIRST_COPY_FILE);
   const expected = await copy.read((stored) => Number((stored as { groups?: unknown } | undefined)?.groups));
+  const outside = new JsonFile(driver, OUTSIDE_FILE);
   return {
+    outsideCause: await outside.read((stored) => (stored as { cause?: OutsideCause } | undefined)?.cause),
+    saveOutside: (cause) => outside.write({ cause }),
     firstCopy() {
       const wasNeverLinked = members.wasAbsent && known.ids.size === 0;
       // Groups that no recorded process has stored come from an import or an early release, so other members may have them.
@@ -49,7 +57,7 @@ export async function keepKnownMembers(
       const stored = { isNewMember: wasNeverLinked && !hasForeignGroups, expected: expected || 0 };
       return new FirstCopy(driver.core, known, stored, (groups) => copy.write({ groups }));
     },
-    flush: async () => void (await Promise.all([members.flush(), processes.flush(), copy.flush()])),
+    flush: async () => void (await Promise.all([members.flush(), processes.flush(), copy.flush(), outside.flush()])),
   };
 }
 

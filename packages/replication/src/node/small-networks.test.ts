@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { TOPICS_MAX } from "../core/peers/unknown-topics.ts";
 import type { Transport } from "../transport.ts";
 import { roleOf } from "./base-node.ts";
-import { Grove, notes } from "./nodes.test-support.ts";
+import { Ghost, Grove, notes } from "./nodes.test-support.ts";
 
 it("a clock that was reset stops only its own node, until it is set", async () => {
   await using grove = new Grove();
@@ -18,6 +18,28 @@ it("a clock that was reset stops only its own node, until it is set", async () =
   await expect.poll(() => wrong.value()).toEqual({ a: "1" });
   offsetMs = 0;
   await expect.poll(() => wrong.mutate(() => "written").result).toBe("written");
+});
+
+it("heartbeats that are read after a sleep stop no writes, unlike one that follows a round trip", async () => {
+  await using grove = new Grove();
+  let sleptMs = 0;
+  const laptop = await grove.start("laptop", [], { now: () => Date.now() + sleptMs });
+  const list = await laptop.open("notes", notes);
+  const desktop = new Ghost(grove, "desktop");
+  await desktop.haunt("laptop");
+  await expect.poll(() => desktop.heard("heartbeat").length).toBeGreaterThan(0);
+  const heartbeat = { kind: "heartbeat", now: Date.now(), hash: 0, hears: undefined } as const;
+  sleptMs = 8 * 3_600_000;
+  desktop.say(heartbeat, heartbeat);
+  await expect.poll(() => desktop.heard("point").length).toBe(2);
+  const beats = desktop.heard("heartbeat").length;
+  await expect.poll(() => desktop.heard("heartbeat").length).toBeGreaterThan(beats + 1);
+  await list.mutate((map) => map.set("a", "1"));
+  expect(grove.notices.filter(({ code }) => code.startsWith("CLOCK"))).toEqual([]);
+
+  desktop.say(...desktop.heard("point").map((point) => ({ ...point, isReply: true })), heartbeat);
+  await expect.poll(() => grove.notices.map(({ code }) => code)).toContain("CLOCK_SKEW");
+  await desktop.leave();
 });
 
 it(

@@ -11,6 +11,7 @@ export const SECRETS: readonly string[] = [
   "levels",
   "lineage",
   "outbox",
+  "outside",
   "pairing",
   "pins",
   "rings",

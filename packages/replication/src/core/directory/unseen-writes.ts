@@ -94,6 +94,11 @@ export class UnseenWrites {
     return unconfirmedSince(engine, restoredAt(ref.epoch) || Infinity);
   }
 
+  /** Whether a vector has events of this node. */
+  hasOwn(vector: VersionVector): boolean {
+    return this.#ownBeyond(vector, undefined) > 0;
+  }
+
   #ownBeyond(ours: VersionVector, theirs: VersionVector | undefined): number {
     if (theirs?.includes(ours) === true) return 0;
     let events = 0;

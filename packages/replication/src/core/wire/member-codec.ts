@@ -1,5 +1,5 @@
 // Adds the messages that only members write or read to `message-codec.ts`, so that a client's page does not load them.
-import { type Reader, Writer, malformed } from "@coppice/crdt";
+import { type Reader, VersionVector, Writer, malformed } from "@coppice/crdt";
 import { readForServer, writeServerMessage } from "./access-codec.ts";
 import {
   decodeWith,
@@ -8,6 +8,7 @@ import {
   readDomain,
   readEvents,
   readFlag,
+  readGroup,
   readHash,
   readMany,
   readMessage,
@@ -19,6 +20,7 @@ import {
   writeStrings,
 } from "./message-codec.ts";
 import {
+  APPROACHES,
   CHECKSUM_BUCKETS_MAX,
   type Bundle,
   type Check,
@@ -27,6 +29,7 @@ import {
   type List,
   type Member,
   type Message,
+  type Objection,
   type Sketch,
   type State,
 } from "./messages.ts";
@@ -74,6 +77,12 @@ function writeAny(writer: Writer, message: Message): void {
       writer.byte(Number(message.isReply));
       writeStrings(writer, message.members);
       return message.processes && writeStrings(writer, message.processes);
+    case "outside":
+      return writer.byte(APPROACHES.indexOf(message.approach));
+    case "objection":
+      writer.byte(Number(message.isOverruled));
+      writeGroup(writer, message.group);
+      return message.vector.encode(writer);
     case "users":
       return writeStrings(writer, message.users);
     case "limit":
@@ -115,6 +124,10 @@ function readAny(reader: Reader, kind: string | undefined): Message | undefined 
       return readKnown(reader);
     case "members":
       return { kind, members: readMany(reader, 3, readMember) };
+    case "outside":
+      return { kind, approach: APPROACHES[reader.uintMax(APPROACHES.length - 1, "an approach")] ?? "waits" };
+    case "objection":
+      return readObjection(reader);
     case "select":
     case "credential":
     case "selections":
@@ -204,6 +217,12 @@ function readChecksums(reader: Reader): Checksums {
   const [id, isReply, buckets] = [reader.uint(), readFlag(reader), reader.uintMax(CHECKSUM_BUCKETS_MAX, "buckets")];
   if (buckets === 0) throw malformed("checksums without a bucket");
   return { kind: "checksums", id, isReply, buckets, sums: reader.bytes() };
+}
+
+function readObjection(reader: Reader): Objection {
+  const [isOverruled, group] = [readFlag(reader), readGroup(reader)];
+  if (!isOverruled && group.epoch % 2 === 0) throw malformed("an objection for a deleted group");
+  return { kind: "objection", isOverruled, group, vector: VersionVector.decode(reader) };
 }
 
 function readKnown(reader: Reader): Message {

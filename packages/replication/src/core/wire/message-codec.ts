@@ -69,6 +69,8 @@ const KINDS = [
   "links",
   "known",
   "bundle",
+  "outside",
+  "objection",
 ];
 const INTENTS: readonly VectorIntent[] = ["ask", "answer", "tell"];
 const REPAIRED = 1;
@@ -84,6 +86,7 @@ let kept = new Writer(1024);
 export type CommonMessage = Exclude<
   Message,
   | ServerMessage
+  | { kind: "outside" | "objection" }
   | {
       kind: "limit" | "heartbeat" | "links" | "list" | "state" | "check" | "checksums" | "sketch" | "members" | "known";
     }
@@ -443,7 +446,7 @@ function readIntent(reader: Reader): VectorIntent {
 /** Consecutive messages are mostly of one type, and often of one group. */
 let lastGroup: GroupRef = { key: "", type: "-", epoch: 0 };
 
-function readGroup(reader: Reader): GroupRef {
+export function readGroup(reader: Reader): GroupRef {
   const type = reader.stringLike(lastGroup.type);
   if (type !== lastGroup.type && !TYPE_NAME.test(type)) throw malformed("not a type name");
   const epoch = reader.uintMax(SEQ_MAX, "an epoch");

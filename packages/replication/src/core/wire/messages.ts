@@ -43,6 +43,8 @@
  * | 35   | known     | byte reply, uint n, n * string peer: every member that the sender has linked with; none in a question; after the feature `vouching`, such a list of the processes that it vouches for |
  * | 36   | bundle    | uint n, n * the body of `events`: a client's server applies all of them, or none            |
  * |      |           | optionally uint m, m * the body of `vector`: deletions that count with them                 |
+ * | 37   | outside   | byte (`APPROACHES`): the sender has deleted groups before it joined (`outside-deletions.ts`) |
+ * | 38   | objection | byte overruled, group, vector: this content stays; if overruled, this later epoch counts    |
  *
  * Between members with the feature `sparse-relay`, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
  *
@@ -426,6 +428,8 @@ export type Message =
   | AccessMessage
   | Members
   | Known
+  | Outside
+  | Objection
   | PointMessage
   | Sketch
   | More
@@ -458,6 +462,24 @@ export interface Summary {
   readonly epoch: number;
   readonly isReply: boolean;
   readonly summary: Uint8Array;
+}
+
+/** How a node comes to its peers: they dial it, it is set up to dial them, or it pairs with them. */
+export const APPROACHES = ["waits", "dials", "pairs"] as const;
+export type Approach = (typeof APPROACHES)[number];
+
+/** The sender has deleted groups while it was no member. */
+export interface Outside {
+  readonly kind: "outside";
+  readonly approach: Approach;
+}
+
+/** Asks such a node to withdraw a deletion; or declines that. */
+export interface Objection {
+  readonly kind: "objection";
+  readonly isOverruled: boolean;
+  readonly group: GroupRef;
+  readonly vector: VersionVector;
 }
 
 /** The additions to the protocol that the sender supports. */

@@ -1,0 +1,212 @@
+/**
+ * Keeps the deletions of a node that joins from removing data that the node never saw.
+ *
+ * A node is *outside* until it has first caught up with a member, and again once it has left or was removed. Its epochs say
+ * nothing about the members' groups of the same ids. If it has deleted groups, it begins each link with the message `outside`.
+ * The member then answers a later epoch of a group that has content with an `objection`, instead of following it. The outsider
+ * returns to the member's epoch. If it has made that deletion as a member, it overrules the objection.
+ *
+ * An epoch that other nodes share cannot be withdrawn, as when two sets of devices merge. A member that follows such an epoch
+ * at its first contact with a peer sets its whole state aside.
+ */
+import { VersionVector } from "@coppice/crdt";
+import { formatGroupId } from "@coppice/storage";
+import type { RoleEnvironment } from "../core.ts";
+import { type Group, refOf } from "../directory/group.ts";
+import { stateToKeep } from "../group/kept-state.ts";
+import { spansRestore } from "../group/restored-epoch.ts";
+import type { Peer } from "../peers/peer.ts";
+import { encodeAnyMessage } from "../wire/member-codec.ts";
+import type { Approach, GroupRef, Message, Objection } from "../wire/messages.ts";
+import { backlogOf } from "./backlog.ts";
+import type { KnownMembers } from "./known-members.ts";
+
+/** Why a node is outside. */
+export type OutsideCause = "new" | "removed";
+
+export interface OutsideEnvironment {
+  approach(): Approach;
+  /** Stores the cause for the next run. */
+  save(cause: OutsideCause | undefined): void;
+}
+
+interface OwnDeletions {
+  readonly cause: OutsideCause;
+  /** By key, the epochs of the groups that were deleted, and perhaps created again. */
+  readonly epochs: Map<string, number>;
+}
+
+interface Outsider {
+  /** Whether it joins this node, and not the reverse. */
+  readonly joins: boolean;
+  /** By group key, the epochs for which it has overruled an objection. */
+  readonly upheld: Map<string, number>;
+}
+
+export class OutsideDeletions {
+  readonly #role: RoleEnvironment;
+  readonly #known: KnownMembers;
+  #environment: OutsideEnvironment | undefined;
+  #cause: OutsideCause | undefined;
+  #isSaved = false;
+  /** Listed at the first link, because later deletions are those of a member. */
+  #own: OwnDeletions | undefined;
+  readonly #announced = new WeakMap<Peer, OwnDeletions>();
+  readonly #outsiders = new WeakMap<Peer, Outsider>();
+  /** The peers that are linked for the first time, and are not compared yet. */
+  readonly #strangers = new Set<Peer>();
+  /** By group key, the epochs that have come from outside. */
+  readonly #suspect = new Map<string, number>();
+
+  constructor(role: RoleEnvironment, known: KnownMembers) {
+    this.#role = role;
+    this.#known = known;
+  }
+
+  start(environment: OutsideEnvironment, saved: OutsideCause | undefined, isNew: boolean): void {
+    this.#environment = environment;
+    this.#isSaved = saved !== undefined;
+    this.#cause = saved ?? (isNew ? "new" : undefined);
+    // The last run had a link, so the deletions of this run are those of a member.
+    if (saved === "new") this.#own = { cause: saved, epochs: this.#laterEpochs() };
+  }
+
+  /** This device has left its members, or has learnt of its removal. */
+  removed(): void {
+    this.#own = undefined;
+    this.#setCause("removed");
+  }
+
+  #setCause(cause: OutsideCause | undefined): void {
+    this.#cause = cause;
+    if (cause !== undefined || this.#isSaved) this.#environment?.save(cause);
+    this.#isSaved = cause !== undefined;
+  }
+
+  /** Call it with each hello, and so before any message about a group. Released members skip what it sends. */
+  greeted(peer: Peer): void {
+    if (this.#environment === undefined) return;
+    if (!this.#known.ids.has(peer.id) && this.#role.core.groups.size > 0) this.#strangers.add(peer);
+    if (this.#cause === undefined) return;
+    if (this.#own === undefined) {
+      this.#own = { cause: this.#cause, epochs: this.#laterEpochs() };
+      if (this.#own.epochs.size > 0) this.#setCause(this.#cause);
+    }
+    if (this.#own.epochs.size === 0) return this.#setCause(undefined);
+    this.#announced.set(peer, this.#own);
+    peer.post(encodeAnyMessage({ kind: "outside", approach: this.#environment.approach() }));
+  }
+
+  /** An operator's restore is meant for the whole cluster. */
+  #laterEpochs(): Map<string, number> {
+    const epochs = new Map<string, number>();
+    for (const { key, epoch } of this.#role.core.groups.views()) {
+      if (epoch > 1 && !spansRestore(1, epoch)) epochs.set(key, epoch);
+    }
+    return epochs;
+  }
+
+  tick(): void {
+    const { members } = this.#role.core.peers;
+    for (const peer of this.#strangers) {
+      if (members.get(peer.id) !== peer || this.#isCompared(peer)) this.#strangers.delete(peer);
+    }
+    if (this.#cause === undefined || this.#own === undefined) return;
+    if (![...members.values()].some((peer) => this.#announced.has(peer) && this.#isCompared(peer))) return;
+    this.#own = undefined;
+    this.#setCause(undefined);
+  }
+
+  /** Of two servers that both were always alone, the one that dials joins the other. */
+  onOutside(peer: Peer, approach: Approach): void {
+    const hasMembers = [...this.#known.ids].some((id) => id !== peer.id);
+    const isDialled = approach === "dials" && this.#environment?.approach() !== "dials";
+    this.#outsiders.set(peer, { joins: hasMembers || isDialled || approach === "pairs", upheld: new Map() });
+  }
+
+  /** Returns false for a message that this node objects to. */
+  admits(peer: Peer, message: Message): boolean {
+    if (message.kind !== "vector" && message.kind !== "events" && message.kind !== "state") return true;
+    const { core } = this.#role;
+    const { key, epoch } = message.group;
+    if (epoch <= 1) return true;
+    const outsider = this.#outsiders.get(peer);
+    if (outsider === undefined && !this.#strangers.has(peer)) return true;
+    const group = core.groups.get(key);
+    if (group === undefined || group.epoch >= epoch || (group.isEmpty && !group.hasJournalTail)) return true;
+    if (spansRestore(group.epoch, epoch) || (outsider?.upheld.get(key) ?? 0) >= epoch) return true;
+    if (outsider?.joins !== true || core.unseen.firstWrites(group, message.group) !== undefined) {
+      const hasSeenSome =
+        message.kind === "vector" && [...message.vector].some(([actor]) => group.vector.get(actor) > 0);
+      if (this.#strangers.has(peer) && !hasSeenSome) this.#suspect.set(key, epoch);
+      return true;
+    }
+    // A member without this group may pass the epoch on.
+    this.#suspect.set(key, epoch);
+    peer.post(encodeAnyMessage({ kind: "objection", isOverruled: false, group: refOf(group), vector: group.vector }));
+    this.#role.antiEntropy.requests.answered(peer, group, false);
+    return false;
+  }
+
+  /** Whether a group that enters this epoch must set its whole state aside. */
+  isSuspect(key: string, epoch: number): boolean {
+    return this.#suspect.get(key) === epoch;
+  }
+
+  onObjection(peer: Peer, message: Objection): void {
+    const { core, antiEntropy } = this.#role;
+    const { key, epoch } = message.group;
+    const group = core.groups.get(key);
+    if (group === undefined) return;
+    if (message.isOverruled) {
+      this.#outsiders.get(peer)?.upheld.set(key, epoch);
+      this.#suspect.delete(key);
+      return antiEntropy.ask(peer, group);
+    }
+    antiEntropy.requests.answered(peer, group, false);
+    if (group.epoch <= epoch) return;
+    const own = this.#announced.get(peer);
+    // A member that has writes of a new node began with a backup of it, so the deletion was meant for that data.
+    if (
+      own === undefined ||
+      epoch >= (own.epochs.get(key) ?? 0) ||
+      (own.cause === "new" && core.unseen.hasOwn(message.vector))
+    ) {
+      return peer.post(
+        encodeAnyMessage({ ...message, isOverruled: true, group: refOf(group), vector: new VersionVector() }),
+      );
+    }
+    if (group.phase !== "deleted" && group.engine === undefined)
+      return core.load(group, () => this.onObjection(peer, message));
+    own.epochs.delete(key);
+    this.#withdraw(group, message.group);
+    for (const each of core.peers.of(group)) antiEntropy.ask(each, group);
+  }
+
+  /** Takes a loaded or deleted group to an earlier epoch. What was written since its re-creation comes along. */
+  #withdraw(group: Group, ref: GroupRef): void {
+    const { core, table, owner } = this.#role;
+    const { engine, id } = group;
+    engine?.settleType();
+    const fits = engine?.typeName === ref.type && !engine.hasUnknownType;
+    const state = fits && !engine.isEmpty ? engine.stateFor(new VersionVector()) : undefined;
+    const name = `group ${formatGroupId(id)}`;
+    if (engine?.isEmpty === false && state === undefined) {
+      owner.pipeline.supersede(stateToKeep(engine));
+      core.notice("MOVED_ASIDE", `${name} cannot be merged with that of the members; its state is set aside`, {
+        group: id,
+      });
+    }
+    table.replace(group, ref, { fill: (next) => void (state && next.joinState(state)), tellsWatchers: fits });
+    group.isUnseen = !group.isEmpty;
+    const message = `${name} was deleted here before this node joined; the members' group of that id stays`;
+    core.notice("DELETION_WITHDRAWN", message, { group: id });
+  }
+
+  #isCompared(peer: Peer): boolean {
+    // A member that selects groups may never compare.
+    if (peer.isPartial || this.#role.core.selection.isPartial) return peer.hello !== undefined;
+    const { isCompared, groups } = backlogOf([peer]);
+    return isCompared && groups === 0;
+  }
+}
