@@ -57,3 +57,34 @@ test("a hint is dropped after ten failures, and a lasting address only when its 
   await vi.advanceTimersByTimeAsync(60_000);
   expect(vi.getTimerCount()).toBe(0);
 });
+
+test("a peer that keeps hanging up causes one notice, and is rarely dialled once it has confirmed a removal", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const never = new Promise<never>(() => {});
+  const dial = vi.fn<() => Promise<never>>().mockRejectedValue(new Error("closed"));
+  const codes: string[] = [];
+  let isConfirmed = false;
+  const dialler = new Dialler({
+    self: "self",
+    dial,
+    openStream: () => never,
+    open: () => never,
+    linkTo: () => undefined,
+    wasEncrypted: () => true,
+    admit: () => {},
+    admits: () => true,
+    isBanned: () => false,
+    isRefusedBy: () => isConfirmed,
+    notice: (code) => void codes.push(code),
+  });
+  dialler.follow(multiaddr("/ip4/127.0.0.1/tcp/1/p2p/12D3KooWGzh3UkLxWKbQkYbW2VQqyYhWYbFVXnNZ4cVVaUAQLCGc"), "lasting");
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(codes).toEqual(["NOT_ADMITTED"]);
+  isConfirmed = true;
+  dial.mockClear();
+  await vi.advanceTimersByTimeAsync(3_600_000);
+  expect(dial.mock.calls.length).toBeLessThan(25);
+  expect(vi.getTimerCount()).toBe(1);
+  dialler.stop();
+});

@@ -16,6 +16,10 @@ const REDIAL_MS_MAX = 5_000;
 const REDIAL_MS_MAX_LATER = 30_000;
 /** For a direct address while a relay carries the link. A device that moves gets a new link, which is followed by a dial. */
 const REDIAL_MS_MAX_RELAYED = 600_000;
+/** For a peer that has confirmed this node's removal. An operator may still undo that without this node. */
+const REDIAL_MS_MAX_REMOVED = 600_000;
+/** A peer of the last run may refuse a few dials until it hears of a pairing. */
+const QUIET_REFUSALS = 4;
 const QUICK_FAILURES = 16;
 /** Failures before a link that still count after it, until it has settled. */
 const FAILURES_MAX_AFTER_LINK = 3;
@@ -53,6 +57,8 @@ export interface DiallerOptions {
   isBanned(peer: PeerId): boolean;
   /** A peer has hung up after learning who dialled it. */
   refused?(peer: PeerId, address: string): void;
+  /** See `Attachment.isRefusedBy`. */
+  isRefusedBy?(peer: PeerId): boolean;
   notice(code: string, message: string, peer: PeerId | undefined): void;
 }
 
@@ -87,6 +93,9 @@ interface Target {
   /** Dials that failed since one led to a link, and whether one ever did. */
   missed: number;
   hasLed: boolean;
+  /** Dials in a row on which the peer has hung up. */
+  refusals: number;
+  dialsSinceRemoval: number;
   linkedAtMs: number;
   noticed: string | undefined;
 }
@@ -204,6 +213,12 @@ export class Dialler {
     }
   }
 
+  /** A peer has refused a stream that was already the link here. */
+  onRejected({ peer }: Link): void {
+    const target = this.#targetsOf(peer).find(({ hasLed, attempt }) => hasLed || attempt !== undefined);
+    if (target !== undefined) this.#options.refused?.(peer, `${withoutPeer(target.address)}/p2p/${peer}`);
+  }
+
   onDown(link: Link): void {
     for (const target of this.#targets.values()) {
       if (target.peer !== link.peer || !target.kept) continue;
@@ -248,6 +263,8 @@ export class Dialler {
       failures: 0,
       missed: 0,
       hasLed: false,
+      refusals: 0,
+      dialsSinceRemoval: 0,
       linkedAtMs: 0,
       noticed: undefined,
     };
@@ -383,11 +400,14 @@ export class Dialler {
       return this.#drop(target);
     }
     const failure = this.#explain(target, error, peerWasReached && !timedOut);
+    target.refusals = failure.code === "NOT_ADMITTED" && failure.cause !== undefined ? target.refusals + 1 : 0;
     if (failure.code === "NOT_ADMITTED" && target.peer !== undefined) {
       this.#options.refused?.(target.peer, `${withoutPeer(target.address)}/p2p/${target.peer}`);
     }
+    const isLockedOut = target.origin === "lasting" && target.refusals > QUIET_REFUSALS;
     // All nodes of a cluster may have the same list of addresses.
-    const isWorthNotice = (target.origin === "wanted" || target.hasLed) && !/dial self/i.test(failure.message);
+    const isWorthNotice =
+      (target.origin === "wanted" || target.hasLed || isLockedOut) && !/dial self/i.test(failure.message);
     if (isWorthNotice && target.noticed !== failure.code) {
       this.#options.notice(failure.code, failure.message, target.peer);
       target.noticed = failure.code;
@@ -432,7 +452,10 @@ export class Dialler {
       ? backoffMs(4 * failures, REDIAL_MS_FIRST, REDIAL_MS_MAX_RELAYED)
       : backoffMs(failures, REDIAL_MS_FIRST, cap);
     clearTimeout(target.timer);
-    target.timer = setTimeout(() => this.#attempt(target), delayMs);
+    const isRemoved = target.peer !== undefined && this.#options.isRefusedBy?.(target.peer) === true;
+    target.dialsSinceRemoval = isRemoved ? target.dialsSinceRemoval + 1 : 0;
+    const pauseMs = isRemoved ? backoffMs(target.dialsSinceRemoval, REDIAL_MS_MAX, REDIAL_MS_MAX_REMOVED) : delayMs;
+    target.timer = setTimeout(() => this.#attempt(target), pauseMs);
   }
 }
 

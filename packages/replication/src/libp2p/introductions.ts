@@ -128,11 +128,14 @@ export class Introducer {
     const reader = new StreamReader(stream);
     try {
       if (!this.#options.admits(peer) || !this.#isWithinRate(peer)) throw new Error("not now");
+      // This stream shows no passes. The decisions of a device that needs one arrive on its link.
+      const isUnproven = this.#options.roll.isFormerCopy?.(peer, undefined) === true;
       const told = decodeIntroductions(await reader.message(AbortSignal.timeout(TELL_MS_MAX)));
       if (told.reports !== undefined && stream.protocol === INTRODUCTIONS_PROTOCOL)
         throw malformed("bytes after the end");
       stream.send(Uint8Array.of(TAKEN));
       await stream.close({ signal: AbortSignal.timeout(TELL_MS_MAX) });
+      if (isUnproven) return;
       const isOther = (named: PeerId): boolean => named !== this.#options.self && named !== peer;
       const own = told.roll.find((entry) => entry.peer === this.#options.self);
       this.#options.roll.introduce(peer, {

@@ -15,7 +15,7 @@ import { type LinkOptions, atLeast, checkPeerOptions } from "./link-options.ts";
 import { LinkTransport } from "./link-transport.ts";
 import type { LocalDiscovery } from "./local-discovery.ts";
 import { parseNetworkKey, swarmKey } from "./network-key.ts";
-import { cannotListen, createIdentity, createNode, dialAlone, loadIdentity } from "./node.ts";
+import { cannotListen, createIdentity, createNode, dialAlone, identityAt } from "./node.ts";
 import { isRelayed } from "./reach.ts";
 import type { RelayClient, RelayClientFactory } from "./relay-client.ts";
 import type { Relays } from "./relays-option.ts";
@@ -94,7 +94,7 @@ const MDNS_MS = 10_000;
 const UNUSED_MS_MAX = 20_000;
 
 async function openHost(options: CheckedOptions, context: TransportContext, gate: Gate): Promise<Host> {
-  const privateKey = await loadIdentity(context);
+  const privateKey = await identityAt(options.relays?.addresses ?? [], context);
   const client = options.relays?.createClient({
     notice: (code, message) => context.events.notice(code, message),
     reserved: (relay) => gate.relayIsBack(relay),

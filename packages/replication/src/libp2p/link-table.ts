@@ -3,6 +3,7 @@ import type { Connection, Stream } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { ReplicationError } from "../error.ts";
 import type { Link, LinkEnd, PeerId, TransportEvents } from "../transport.ts";
+import type { Roll } from "./admission-types.ts";
 import { addressesOfPeer, isLoopback, isOnThisMachine } from "./reach.ts";
 import { Session, type SessionEvents } from "./session.ts";
 import {
@@ -12,6 +13,7 @@ import {
   encodeDecision,
   encodeHello,
   FrameType,
+  PASSES,
   QUIET,
   RejectReason,
   WireError,
@@ -33,6 +35,7 @@ export interface LinkTableOptions {
   readonly incarnation: string;
   addresses(): readonly string[];
   readonly events: TransportEvents;
+  readonly roll?: Roll | undefined;
   /** Before `events.linkUp`: what this call sends precedes all data on the link. */
   beforeUp(link: Link): void;
   /** The body of a MEMBERS frame, in order with the data. May throw `WireError`. */
@@ -133,7 +136,19 @@ export class LinkTable {
     const told = isOnThisMachine(session.remoteAddress, own) ? own : own.filter((address) => !isLoopback(address));
     this.#sessions.add(session);
     session.after(HANDSHAKE_MS_MAX, () => session.channel.abort(new Error("the other side did not finish its hello")));
-    session.channel.send(FrameType.hello, encodeHello(incarnation, session.isRelayed ? [QUIET, ...told] : told));
+    const passes = this.#options.roll?.passes;
+    const marks = [...(session.isRelayed ? [QUIET] : []), ...(passes === undefined ? [] : [PASSES + passes])];
+    session.channel.send(FrameType.hello, encodeHello(incarnation, [...marks, ...told]));
+  }
+
+  #isFormerCopy({ peer, hello }: Session): boolean {
+    const passes = hello?.addresses.find((text) => text.startsWith(PASSES))?.slice(PASSES.length);
+    return hello !== undefined && this.#options.roll?.isFormerCopy?.(peer, passes) === true;
+  }
+
+  /** Ends the streams whose passes the roll has ceased to accept. */
+  dropFormerCopies(): void {
+    for (const session of this.#sessions) if (this.#isFormerCopy(session)) void this.#leave(session, "closed");
   }
 
   #onControl(session: Session, type: FrameType, body: Uint8Array): void {
@@ -171,6 +186,7 @@ export class LinkTable {
     session.channel.keepAlive.isQuiet = session.isRelayed && hello.addresses.includes(QUIET);
     session.state = "waiting";
     if (hello.incarnation === undefined) return this.#reject(session, RejectReason.version);
+    if (this.#isFormerCopy(session)) return this.#reject(session, RejectReason.formerCopy);
     const standing = this.#up.get(session.peer);
     const retired = this.#retired.get(session.peer) ?? [];
     if (standing !== undefined && standing.hello?.incarnation !== hello.incarnation) {
@@ -296,6 +312,10 @@ export class LinkTable {
     if (reason === RejectReason.duplicateIdentity) {
       const message = this.#noticeDuplicateIdentity(rejected);
       return outcome?.reject(new ReplicationError("DIAL_FAILED", message));
+    }
+    if (reason === RejectReason.formerCopy) {
+      const message = `this copy of ${rejected} was removed, and another copy of its storage has been paired since`;
+      return outcome?.reject(new ReplicationError(rejected === peer ? "DIAL_FAILED" : "NOT_ADMITTED", message));
     }
     if (reason === RejectReason.version) {
       this.#options.events.notice("VERSION_MISMATCH", `${peer} speaks another protocol version: upgrade one`, peer);

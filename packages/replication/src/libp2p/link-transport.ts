@@ -7,6 +7,7 @@ import {
   type DiscoverySource,
   FRAME_BYTES_MAX,
   type Link,
+  type LinkEnd,
   type PeerId,
   type Transport,
   type TransportContext,
@@ -224,6 +225,11 @@ export class LinkTransport implements Transport {
     return this.#remembered.has(peer) || admission?.admits(peer) === true;
   }
 
+  get approach(): NonNullable<Transport["approach"]> {
+    if (this.#options.admission?.roll?.own !== undefined) return "pairs";
+    return this.#dialled.size > 0 ? "dials" : "waits";
+  }
+
   get bans(): Transport["bans"] {
     return this.#options.admission?.roll;
   }
@@ -295,6 +301,7 @@ export class LinkTransport implements Transport {
       incarnation,
       addresses: () => host.addresses(),
       events,
+      roll: this.#options.admission?.roll,
       beforeUp: (link) => {
         introducer?.changed();
         this.#members?.greet(link);
@@ -306,19 +313,14 @@ export class LinkTransport implements Transport {
         // It may have been removed during its handshake.
         this.#dropIfRemoved(link.peer, table, dialler);
       },
-      onDown: (link, reason) => {
-        // A peer that has dialled this node may be unable to do so again, or may not notice the loss for a while.
-        const isPaired = this.#options.admission?.admits(link.peer) === true;
-        if (reason === "reset") dialler.adopt(isPaired ? link.addresses : link.addresses.filter(isRelayed), "lasting");
-        dialler.onDown(link);
-        introducer?.changed();
-      },
+      onDown: (link, reason) => this.#onDown(link, reason, dialler, introducer),
     });
     const roll = this.#options.admission?.roll;
     const admits = (peer: PeerId): boolean => this.#admits(peer);
     const rollChanged = (): void => {
       this.#isRollFollowed = false;
       for (const peer of table.peers()) this.#dropIfRemoved(peer, table, dialler);
+      table.dropFormerCopies();
       this.#members?.sendChanges();
     };
     const introducer = roll && new Introducer({ self, roll, admits, linked: () => table.peers(), rollChanged });
@@ -346,6 +348,7 @@ export class LinkTransport implements Transport {
       admits,
       isBanned: (peer) => this.#isBanned(peer),
       refused: (peer, address) => this.#attachment?.refused?.(peer, address),
+      isRefusedBy: (peer) => this.#attachment?.isRefusedBy?.(peer) === true,
       notice: (code, message, peer) => {
         if (this.#stopping === undefined) events.notice(code, message, peer);
       },
@@ -358,6 +361,16 @@ export class LinkTransport implements Transport {
     };
     const heartbeat = unref(setInterval(beat, this.#options.heartbeatMs));
     return { context, host, table, dialler, heartbeat, introducer };
+  }
+
+  #onDown(link: Link, reason: LinkEnd, dialler: Dialler, introducer: Introducer | undefined): void {
+    // A peer that has dialled this node may be unable to do so again, or may not notice the loss for a while.
+    const isPaired = this.#options.admission?.admits(link.peer) === true;
+    if (reason === "reset") dialler.adopt(isPaired ? link.addresses : link.addresses.filter(isRelayed), "lasting");
+    // The side with the smaller id has a link before the other has checked its passes, so its dial does not fail.
+    if (reason === "rejected") dialler.onRejected(link);
+    dialler.onDown(link);
+    introducer?.changed();
   }
 
   #noticeRefused(peer: PeerId): void {

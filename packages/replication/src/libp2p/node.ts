@@ -1,9 +1,15 @@
 import "./globals.ts";
-import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from "@libp2p/crypto/keys";
+import {
+  generateKeyPair,
+  generateKeyPairFromSeed,
+  privateKeyFromProtobuf,
+  privateKeyToProtobuf,
+} from "@libp2p/crypto/keys";
 import type { Connection, ConnectionGater, PrivateKey } from "@libp2p/interface";
 import type { Multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p, type Libp2p } from "libp2p";
 import { encrypters, transports } from "#stack";
+import { concatBytes, sha256, utf8ToBytes } from "../bytes.ts";
 import { ReplicationError } from "../error.ts";
 import type { TransportContext } from "../transport.ts";
 import { muxer } from "./muxer.ts";
@@ -112,6 +118,18 @@ export async function loadIdentity(context: Secrets): Promise<PrivateKey> {
     const message = "the stored identity is unreadable: restore it from a backup, or remove it to become a new peer";
     throw new ReplicationError("STORAGE_FAILED", message, { cause });
   }
+}
+
+/**
+ * The key of a transport. A relay keeps one reservation for each peer id, so a transport of clients that shares a relay with
+ * the node's other transport needs a second id. Its key is derived, and so is restored and renewed together with the first.
+ */
+export async function identityAt(relays: readonly string[], context: TransportContext): Promise<PrivateKey> {
+  const own = await loadIdentity(context);
+  const circuits = relays.map((relay) => `/${relay.split("/").at(-1)}/p2p-circuit/p2p/${own.publicKey.toString()}`);
+  const isTaken = context.memberAddresses?.some((address) => circuits.some((circuit) => address.endsWith(circuit)));
+  if (isTaken !== true) return own;
+  return generateKeyPairFromSeed("Ed25519", sha256(concatBytes(utf8ToBytes("coppice clients 1"), own.raw)));
 }
 
 /** Stores a new private key in place of any former one. */

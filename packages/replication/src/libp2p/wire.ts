@@ -39,6 +39,8 @@ export function isLinkProtocol(protocol: string): boolean {
 
 /** Among the addresses of a HELLO, offers a quiet channel; see keep-alive.ts. Releases skip it, since it is no multiaddr. */
 export const QUIET = "quiet";
+/** An address of a hello that begins so carries `Roll.passes` instead. */
+export const PASSES = "passes ";
 
 export const HEADER_BYTES = 4;
 
@@ -46,7 +48,7 @@ export const FrameType = { hello: 1, accept: 2, reject: 3, data: 4, probe: 5, al
 export type FrameType = (typeof FrameType)[keyof typeof FrameType];
 
 /** Why a stream will not be the link. */
-export const RejectReason = { duplicateLink: 1, duplicateIdentity: 2, version: 3 } as const;
+export const RejectReason = { duplicateLink: 1, duplicateIdentity: 2, version: 3, formerCopy: 4 } as const;
 
 /** Why a link ends. */
 export const ByeReason = { closed: 1, otherIncarnation: 2 } as const;

@@ -68,7 +68,14 @@ export function startNode<Store extends BaseGroupStorage, Made>(
     signal,
     options.credential !== undefined,
     (context, id, starting) =>
-      options.clients?.start({ ...context, events: clientEvents.events, ...(id !== undefined && { id }) }, starting),
+      options.clients?.start(
+        {
+          ...context,
+          events: clientEvents.events,
+          ...(id !== undefined && { id, memberAddresses: options.transport?.addresses() }),
+        },
+        starting,
+      ),
   );
 }
 

@@ -55,10 +55,12 @@ export interface Joined {
 /** A device that this one is paired with. */
 export interface PairedDevice {
   readonly peer: string;
-  /** From the `invite` that admitted it, or else from this device's `join`. Empty if neither had one. */
+  /** Its name, from `invite`, `join` or `rename` on any device. Empty if it has none. */
   readonly label: string;
   /** Where it could be dialled at its last link. */
   readonly addresses: readonly string[];
+  /** Present once it has answered, in this run, that this device was removed. */
+  readonly refusesThisDevice?: true;
 }
 
 /** As JSON: `admission.json` in the data directory of a daemon, or the secret `pairing` of a program. */
@@ -75,6 +77,7 @@ export interface AdmissionRecord {
   readonly devices?: readonly PairedDevice[];
   /** See `AdmissionRoll`. */
   readonly own?: Entry;
+  readonly passes?: string;
   readonly discarded?: readonly string[];
   readonly signingKey?: SigningKey;
   /** Whether the pairings end when the device starts with another peer id. */

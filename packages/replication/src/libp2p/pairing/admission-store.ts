@@ -2,6 +2,7 @@ import { bytesToHex, randomBytes, sha256 } from "../../bytes.ts";
 import { ReplicationError } from "../../error.ts";
 import type { Admission } from "../admission-types.ts";
 import type { AdmissionRecord, InviteInfo, Joined, StoredInvite } from "./admission-record.ts";
+import { renamed } from "./entry.ts";
 import { type Greeting, encodeGreeting } from "./greeting.ts";
 import { CODE_BYTES, inviteIdOf } from "./invite-text.ts";
 import { AdmissionRoll, type StoredEntry, type Trust } from "./roll.ts";
@@ -80,7 +81,7 @@ export class AdmissionStore implements Admission {
   }
 
   /** One peer an invite; the peer that used it may present it again, should it have missed the answer. */
-  async redeem(peer: string, code: Uint8Array): Promise<boolean> {
+  async redeem(peer: string, code: Uint8Array, lock?: string): Promise<boolean> {
     const id = inviteIdOf(code);
     const invite = this.#invites.get(id);
     if (invite === undefined || !this.isValid(code, peer)) {
@@ -90,7 +91,7 @@ export class AdmissionStore implements Admission {
     }
     // Before anything is awaited: two peers that come at once must not both get in.
     this.#invites.delete(id);
-    const takeBack = this.roll.decide(peer, false, invite.label);
+    const takeBack = this.#admit(peer, invite.label, lock);
     try {
       await this.save();
     } catch {
@@ -100,6 +101,19 @@ export class AdmissionStore implements Admission {
     }
     this.roll.decided();
     return true;
+  }
+
+  /** The lock is part of the decision, so that no copy of a returning device is admitted even for a moment. */
+  #admit(peer: string, label: string, lock: string | undefined): () => void {
+    const takeBack = this.roll.decide(peer, false, label);
+    if (lock !== undefined) this.roll.amend(peer, { lock });
+    return takeBack;
+  }
+
+  /** Replaces the label of a peer or of this device. */
+  async rename(peer: string, label: string): Promise<void> {
+    const { roll } = this;
+    await this.commit(roll.amend(peer, renamed(peer === roll.self ? roll.own : roll.get(peer), label)));
   }
 
   /** Those that are open, oldest first. */
@@ -138,9 +152,8 @@ export class AdmissionStore implements Admission {
   }
 
   /** Admits a peer without an invite; it keeps its former label unless one is given. */
-  async add(peer: string, label: string | undefined): Promise<void> {
-    const former = this.roll.get(peer);
-    await this.commit(this.roll.decide(peer, false, label ?? former?.label ?? ""));
+  async add(peer: string, label: string | undefined, lock?: string): Promise<void> {
+    await this.commit(this.#admit(peer, label ?? "", lock));
   }
 
   /** Admits a peer no longer, whatever the settings of any member say. */

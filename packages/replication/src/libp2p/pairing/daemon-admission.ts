@@ -2,7 +2,7 @@ import type { AdmittingTransport, Attachment } from "../admission-types.ts";
 import type { AdmissionRecord, AdmittedPeer, InviteInfo } from "./admission-record.ts";
 import { AdmissionStore } from "./admission-store.ts";
 import { DaemonRoll } from "./daemon-roll.ts";
-import { decodeGreeting, encodeGreeting } from "./greeting.ts";
+import { decodeGreeting, encodeGreeting, explainRefusal, ownEntryIn } from "./greeting.ts";
 import type { Trust } from "./roll.ts";
 
 /** The store of a daemon. It forwards vouchers but accepts none, and never discards its roll, which is the operator's. */
@@ -32,10 +32,11 @@ export class DaemonAdmission extends AdmissionStore {
 
   async answer(peer: string, code: Uint8Array, greeting: Uint8Array): Promise<Uint8Array | undefined> {
     const told = decodeGreeting(greeting);
+    if (code.length === 0 || this.roll.isFormerCopy(peer, told.passes)) return explainRefusal(this.roll, peer, told);
     const date = this.date(peer, code, told);
     if (date !== undefined) return date;
     if (this.mustReset(peer, code, told)) return encodeGreeting(this.roll, peer, { reset: true });
-    if (code.length === 0 || !(await this.redeem(peer, code))) return undefined;
+    if (!(await this.redeem(peer, code, ownEntryIn(told, peer)?.lock))) return undefined;
     this.roll.takeEntries(peer, told.roll);
     return encodeGreeting(this.roll, peer);
   }

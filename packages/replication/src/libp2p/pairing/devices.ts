@@ -6,8 +6,8 @@ import type { Link, PeerId } from "../../transport.ts";
 import type { AdmittingTransport, Attachment, PeerAddresses } from "../admission-types.ts";
 import { type AdmissionRecord, EMPTY_ADMISSION, type PairedDevice, parseAdmission } from "./admission-record.ts";
 import { AdmissionStore } from "./admission-store.ts";
-import { removalsAfter } from "./entry.ts";
-import { encodeGreeting } from "./greeting.ts";
+import { labelOf, removalsAfter } from "./entry.ts";
+import { decodeGreeting, encodeGreeting } from "./greeting.ts";
 import { Handshake } from "./handshake.ts";
 import { createSigningKey } from "./vouchers.ts";
 
@@ -27,6 +27,8 @@ export class Devices implements Attachment {
   /** Set by `directMessages`. */
   declare received?: (link: Link, message: Uint8Array) => void;
   readonly #refusals = new Map<PeerId, number>();
+  /** The peers that have answered that this device was removed, each with this device's passes at that time. */
+  readonly #refusers = new Map<PeerId, string | undefined>();
   #isCopy: boolean | undefined;
   readonly #devices: Map<PeerId, PairedDevice>;
   readonly #detached = new AbortController();
@@ -39,7 +41,7 @@ export class Devices implements Attachment {
     this.#devices = new Map(record.devices?.map((device) => [device.peer, device]));
     const write = (changed: AdmissionRecord): Promise<void> => {
       const [devices, discarded] = [[...this.#devices.values()], [...roll.discarded]];
-      const own = { own: roll.own, signingKey: this.handshake.signingKey, isCopy: this.#isCopy };
+      const own = { own: roll.own, passes: roll.passes, signingKey: this.handshake.signingKey, isCopy: this.#isCopy };
       return transport.writeSecret(SECRET, encodeJson({ ...changed, devices, discarded, ...own }));
     };
     const onExpelled = (peer: PeerId, through: PeerId): void =>
@@ -73,9 +75,11 @@ export class Devices implements Attachment {
     devices.#isCopy = record.isCopy;
     devices.handshake.useKey(isSame ? record.signingKey : await createSigningKey());
     // A crash may have interrupted `leave`.
-    if (isSame) roll.own = { ...own, isRemoved: false };
+    if (isSame) roll.own = { ...own, isRemoved: false, lock: record.passes && own.lock };
+    if (isSame) roll.passes = record.passes;
     // In the records of release 0.2.0, a device that never joined has no entry.
     for (const { peer } of record.devices ?? []) roll.enlist(peer);
+    for (const device of record.devices ?? []) devices.#suggestLabel(device);
     if (!isSame && stored !== undefined) devices.#save();
     return devices;
   }
@@ -95,9 +99,11 @@ export class Devices implements Attachment {
 
   list(): PairedDevice[] {
     const all = new Map(this.#devices);
-    for (const { peer, label } of this.store.roll.entries()) {
+    for (const { peer, label, renames } of this.store.roll.entries()) {
       const known = all.get(peer);
-      all.set(peer, { peer, label: label || (known?.label ?? ""), addresses: known?.addresses ?? [] });
+      const refusal = this.isRefusedBy(peer) && { refusesThisDevice: true as const };
+      const shown = label || (renames === undefined ? (known?.label ?? "") : "");
+      all.set(peer, { peer, label: shown, addresses: known?.addresses ?? [], ...refusal });
     }
     return [...all.values()].filter(({ peer }) => this.admits(peer));
   }
@@ -106,8 +112,17 @@ export class Devices implements Attachment {
   async add(device: PairedDevice, inviteId: string): Promise<void> {
     const { peer, addresses } = device;
     this.#devices.set(peer, device);
+    this.#suggestLabel(device);
     await this.store.join({ id: inviteId, addresses });
+    this.store.roll.decided();
     this.transport.keep(peer, addresses);
+  }
+
+  /** The label of `join` names a device for all members, unless it has a name. */
+  #suggestLabel({ peer, label }: PairedDevice): void {
+    const { roll } = this.store;
+    const entry = roll.get(peer);
+    if (label && entry?.label === "" && entry.renames === undefined) roll.amend(peer, { label: labelOf(label) });
   }
 
   /** See `Pairing.leave`. */
@@ -152,13 +167,36 @@ export class Devices implements Attachment {
     if (!this.admits(peer)) return;
     this.#refusals.set(peer, count + 1);
     if (count % REFUSALS_PER_GREETING > 0) return;
-    const addresses = [address];
-    const greeting = encodeGreeting(this.store.roll, peer);
-    this.transport.greet?.({ addresses, invite: new Uint8Array(0), isAnswered: true }, greeting, this.signal).then(
-      () => this.transport.keep(peer, addresses),
-      // The dialler reports the refusal, and tries again.
-      () => undefined,
-    );
+    // The dialler reports the refusal, and tries again.
+    this.#showVouchers(peer, [address]).catch(() => undefined);
+  }
+
+  async #showVouchers(peer: PeerId, addresses: readonly string[]): Promise<void> {
+    const { roll } = this.store;
+    const { passes } = roll;
+    const invitation = { addresses, invite: new Uint8Array(0), isAnswered: true };
+    const answer = await this.transport.greet?.(invitation, encodeGreeting(roll, peer, { asksWhy: true }), this.signal);
+    // This device may have returned meanwhile.
+    if (answer === undefined || passes !== roll.passes) return;
+    if (decodeGreeting(answer).isRemoved !== true) return this.transport.keep(peer, addresses);
+    const isNews = !this.list().some(({ refusesThisDevice }) => refusesThisDevice);
+    this.#refusers.set(peer, passes);
+    const message = `${peer} refuses this device, which was removed; to replicate again, join with a new code of a paired device`;
+    if (isNews) this.transport.notice("DEVICE_REMOVED", message);
+  }
+
+  isRefusedBy(peer: PeerId): boolean {
+    return this.#refusers.has(peer);
+  }
+
+  /** After this device has returned, the peers that refused it must not wait for the long pause between dials. */
+  #dialRefusers(): void {
+    for (const [peer, passes] of this.#refusers) {
+      if (passes === this.store.roll.passes) continue;
+      this.#refusers.delete(peer);
+      this.#refusals.delete(peer);
+      if (this.admits(peer)) this.transport.keep(peer, this.#devices.get(peer)?.addresses ?? []);
+    }
   }
 
   started(): void {
@@ -169,6 +207,7 @@ export class Devices implements Attachment {
   linkUp(link: Link): void {
     const { peer, addresses } = link;
     if (!this.admits(peer)) return;
+    this.#refusers.delete(peer);
     this.#refusals.delete(peer);
     this.store.roll.enlist(peer);
     if (!this.#greeted.has(link)) this.transport.share(link, this.list());
@@ -227,6 +266,7 @@ export class Devices implements Attachment {
 
   #followRoll(): void {
     for (const peer of this.#devices.keys()) if (this.store.roll.isRemoved(peer)) this.#devices.delete(peer);
+    this.#dialRefusers();
     // A peer may have been linked before it was paired.
     for (const link of this.transport.links()) this.linkUp(link);
   }

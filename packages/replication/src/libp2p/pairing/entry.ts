@@ -16,6 +16,10 @@ export interface Entry extends RollEntry {
   readonly invites?: readonly string[] | undefined;
   /** The ids of the peer's removals so far. An admission undoes only those that it lists. */
   readonly removals?: readonly string[] | undefined;
+  /** Of a peer that has returned after a removal; see `passes.ts`. */
+  readonly lock?: string | undefined;
+  /** How often the label was replaced. */
+  readonly renames?: number | undefined;
 }
 
 /** Of labels, and of names of members. */
@@ -46,6 +50,21 @@ export function labelOf(text: string): string {
   return text.slice(0, NAME_LENGTH_MAX).replaceAll(/\p{Cs}/gu, "\uFFFD");
 }
 
+type Name = Pick<Entry, "label" | "renames">;
+
+/** A label that overrules the known one. */
+export function renamed(known: Name | undefined, label: string): Name {
+  return { label: labelOf(label), renames: Math.min((known?.renames ?? 0) + 1, Number.MAX_SAFE_INTEGER) };
+}
+
+/** More renames win, and then the greater label. Without any rename, the first label that is not empty wins. */
+export function laterName(one: Name, other: Name): Name {
+  const lead = (other.renames ?? 0) - (one.renames ?? 0);
+  const winsTie = one.renames === undefined ? one.label === "" : other.label > one.label;
+  const { label, renames } = lead > 0 || (lead === 0 && winsTie) ? other : one;
+  return { label, renames };
+}
+
 /** The higher `at` wins, then a removal, then a ban, which older nodes pass on as a plain removal. */
 export function compare(one: RollEntry, other: RollEntry): number {
   const rank = ({ isRemoved, isBanned }: RollEntry): number => (isBanned === true ? 2 : Number(isRemoved));
@@ -62,11 +81,12 @@ export function merge<Stored extends Entry>(known: Stored | undefined, told: Sto
     low.isRemoved && !high.isRemoved && low.removals?.some((id) => high.removals?.includes(id) === false);
   const winner = isMissed ? { ...low, at: after(high) } : high;
   const same = order === 0 ? told : winner;
-  const { inviter = same.inviter, keeps = same.keeps, key = same.key } = winner;
+  const { inviter = same.inviter, keeps = same.keeps, key = same.key, lock = same.lock } = winner;
   const vouchers = union(known.vouchers, told.vouchers);
   const removals = union(known.removals, told.removals);
   const invites = order === 0 || winner.isRemoved ? union(known.invites, told.invites) : winner.invites;
-  const merged = { ...winner, label: winner.label || same.label, inviter, keeps, key, vouchers, invites, removals };
+  const name = laterName(winner, low.renames === undefined ? same : laterName(high, low));
+  const merged = { ...winner, ...name, inviter, keeps, key, lock, vouchers, invites, removals };
   return JSON.stringify(merged) === JSON.stringify(known) ? known : merged;
 }
 
@@ -77,9 +97,11 @@ function union(known: readonly string[] = [], told: readonly string[] = []): str
 
 /** Drops local and unknown fields. */
 function shared(entry: Entry): Entry {
-  const { peer, at, isRemoved, isBanned, label, inviter, keeps, key, vouchers, invites, removals } = entry;
+  const { peer, at, isRemoved, isBanned, label, inviter, keeps, key, vouchers, invites, removals, lock, renames } =
+    entry;
   const ban = isRemoved && isBanned === true && { isBanned };
-  return { peer, at, isRemoved, ...ban, label: labelOf(label), inviter, keeps, key, vouchers, invites, removals };
+  const details = { inviter, keeps, key, vouchers, invites, removals, lock, renames };
+  return { peer, at, isRemoved, ...ban, label: labelOf(label), ...details };
 }
 
 /** Splits entries, in their order, into lists whose JSON fits into a message. */
@@ -100,7 +122,8 @@ export function parseEntries(json: unknown): Entry[] {
       areTexts([peer, inviter], 2, PEER_ID) &&
       areTexts(keeps, KEEPS_MAX, PEER_ID) &&
       [invites, entry.removals ?? []].every((ids) => areTexts(ids, VOUCHERS_MAX, /^\w{12}$/)) &&
-      areTexts([key], 1, KEY_OR_VOUCHER) &&
+      areTexts([key, entry.lock === undefined ? key : entry.lock], 2, KEY_OR_VOUCHER) &&
+      (entry.renames === undefined || (Number.isSafeInteger(entry.renames) && entry.renames > 0)) &&
       areTexts(vouchers, VOUCHERS_MAX, KEY_OR_VOUCHER);
     if (!isWhole) throw new TypeError("a malformed entry");
     return shared(entry);

@@ -13,11 +13,35 @@ export interface Greeting {
   /** When the invite was made, and the present time, by the host's clock. */
   readonly made?: number | undefined;
   readonly now?: number;
+  /** The sender's; see `passes.ts`. */
+  readonly passes?: string;
+  /** From a device that was refused: it understands an answer with `isRemoved`. */
+  readonly asksWhy?: boolean;
+  /** The host refuses the device because of a removal. The roll is then empty. */
+  readonly isRemoved?: boolean;
 }
 
 export function encodeGreeting(roll: AdmissionRoll, to: string, more?: Omit<Greeting, "roll">): Uint8Array {
   const entries = new Set([roll.own, roll.get(to), ...roll.entries()]);
-  return encodeJson({ roll: toParts([...entries].filter((entry) => entry !== undefined))[0], ...more });
+  return encodeJson({
+    roll: toParts([...entries].filter((entry) => entry !== undefined))[0],
+    passes: roll.passes,
+    ...more,
+  });
+}
+
+/** What a device says about itself in a greeting. */
+export function ownEntryIn(told: Greeting | undefined, sender: string): Entry | undefined {
+  return told?.roll.find(({ peer }) => peer === sender);
+}
+
+/** The answer to a refused device, if the reason is a removal that the device has not undone elsewhere. */
+export function explainRefusal(roll: AdmissionRoll, peer: string, told: Greeting): Uint8Array | undefined {
+  const undone = ownEntryIn(told, peer)?.removals ?? [];
+  const { isRemoved = false, removals, at = 0 } = roll.get(peer) ?? {};
+  const hasReturned = (ownEntryIn(told, peer)?.at ?? 0) > at && (removals ?? []).every((id) => undone.includes(id));
+  const isOut = (isRemoved || roll.isFormerCopy(peer, told.passes)) && !hasReturned;
+  return isOut && told.asksWhy === true ? encodeJson({ roll: [], isRemoved: true }) : undefined;
 }
 
 /** Throws for a malformed greeting. */

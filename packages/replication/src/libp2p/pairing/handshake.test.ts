@@ -264,3 +264,25 @@ test.for([0, -3e10, 3e10])("nor does one that it never announced, with its clock
   await world.settle();
   expect(all.map((peer) => world.view(peer))).toEqual([all, all, all]);
 });
+
+test("a rename does not undo a concurrent removal, and outlasts the return", async () => {
+  const { world, laptop, phone, tablet } = await three();
+  await world.remove(laptop, phone);
+  await world.at(tablet).store.rename(phone, "old phone");
+  await world.settle();
+  expect(world.view(tablet)).toEqual([laptop, tablet]);
+  await world.pair(laptop, phone);
+  expect(world.roll(laptop).get(phone)?.label).toBe("old phone");
+});
+
+test("a device that returns through two members in turn opens the locks of both", async () => {
+  const { world, laptop, phone, tablet } = await three();
+  await world.remove(laptop, phone);
+  await world.settle();
+  for (const host of [laptop, tablet]) await world.pair(host, phone);
+  await world.settle();
+  for (const host of [laptop, tablet]) {
+    const shown = [world.roll(phone).passes, undefined];
+    expect(shown.map((passes) => world.roll(host).isFormerCopy(phone, passes))).toEqual([false, true]);
+  }
+});

@@ -9,12 +9,18 @@ import type { PeerId } from "../../transport.ts";
 import type { AdmittingTransport, Invitation } from "../admission-types.ts";
 import type { AdmissionStore } from "./admission-store.ts";
 import { type Entry, after, merge } from "./entry.ts";
-import { type Greeting, decodeGreeting, encodeGreeting } from "./greeting.ts";
+import { type Greeting, decodeGreeting, encodeGreeting, explainRefusal, ownEntryIn } from "./greeting.ts";
 import { inviteIdOf } from "./invite-text.ts";
+import { addPass } from "./passes.ts";
 import { type SigningKey, createSigningKey, publicKeyOf, signVoucher, takeVouched } from "./vouchers.ts";
 
 function removed(host: PeerId): ReplicationError {
   return new ReplicationError("NOT_ADMITTED", `${host} has been removed; ask it for a new code`);
+}
+
+function replaced(device: string): ReplicationError {
+  const message = `${device} was removed, and a copy of its storage has been paired since; call renewIdentity on it, restart it, and pair it again`;
+  return new ReplicationError("NOT_ADMITTED", message);
 }
 
 /**
@@ -44,7 +50,8 @@ export class Handshake {
     this.signingKey = key;
     // `keeps` is for the devices that hear of the return without having heard of the removal.
     const details = { key: publicKeyOf(key), keeps: removal?.keeps, removals: removal?.removals, inviter };
-    roll.own = { peer: roll.self, at: after(removal), isRemoved: false, label: "", ...details };
+    const name = { label: roll.own?.label ?? "", renames: roll.own?.renames };
+    roll.own = { peer: roll.self, at: after(removal), isRemoved: false, ...name, ...details };
   }
 
   /** The joiner's side. */
@@ -53,8 +60,15 @@ export class Handshake {
     const greet = async (more?: Omit<Greeting, "roll">): Promise<Greeting | undefined> => {
       // A transport written for release 0.2.0 can only present the invite.
       if (this.#transport.greet === undefined) await this.#transport.present(invitation, signal);
-      const answer = await this.#transport.greet?.(invitation, encodeGreeting(store.roll, host, more), signal);
-      return answer && decodeGreeting(answer);
+      const answer = await this.#transport.greet?.(
+        invitation,
+        encodeGreeting(store.roll, host, { ...more, asksWhy: true }),
+        signal,
+      );
+      const told = answer && decodeGreeting(answer);
+      if (told?.isRemoved === true) throw replaced("this device");
+      if (store.roll.isFormerCopy(host, told?.passes)) throw replaced(host);
+      return told;
     };
     const wasRemoved = store.roll.isRemoved(host);
     const { invites, since = 0 } = store.roll.get(host) ?? {};
@@ -72,7 +86,7 @@ export class Handshake {
     }
     // The host has not discarded its roll for a removal that arrived meanwhile.
     if (!wasRemoved && store.roll.isRemoved(host)) throw removed(host);
-    await store.add(host, undefined);
+    await store.add(host, undefined, ownEntryIn(told, host)?.lock);
     await this.#finish(host, told?.roll ?? []);
   }
 
@@ -81,10 +95,9 @@ export class Handshake {
     const store = this.#store;
     const { roll } = store;
     const told = decodeGreeting(greeting);
-    if (code.length === 0) {
-      await takeVouched(roll, peer, told.roll);
-      return roll.admits(peer) ? encodeGreeting(roll, peer) : undefined;
-    }
+    if (code.length === 0) await takeVouched(roll, peer, told.roll);
+    if (roll.isFormerCopy(peer, told.passes)) return explainRefusal(roll, peer, told);
+    if (code.length === 0) return roll.admits(peer) ? encodeGreeting(roll, peer) : explainRefusal(roll, peer, told);
     const date = store.date(peer, code, told);
     if (date !== undefined) return date;
     const removal = this.#removalIn(told);
@@ -97,7 +110,7 @@ export class Handshake {
       } else if (roll.get(peer)?.isRemoved !== true || isAlone) this.#startOver(peer, told, key, code);
     }
     if (store.mustReset(peer, code, told)) return encodeGreeting(roll, peer, { reset: true });
-    if (!(await store.redeem(peer, code))) return undefined;
+    if (!(await store.redeem(peer, code, ownEntryIn(told, peer)?.lock))) return undefined;
     await this.#finish(peer, told.roll);
     return encodeGreeting(roll, peer);
   }
@@ -111,6 +124,9 @@ export class Handshake {
     const removed = roll.entries().flatMap(({ peer, isRemoved }) => (isRemoved && peer !== other ? peer : []));
     this.#store.reset(code);
     this.useKey(key, this.#removalIn(told), other);
+    const { passes, lock } = addPass(roll.passes);
+    roll.passes = passes;
+    roll.amend(roll.self, { lock });
     roll.decide(other, false, "");
     roll.takeEntries(other, told.roll);
     roll.decided();

@@ -255,3 +255,80 @@ test("a device that returns through a daemon brings no decisions, and the daemon
   expect(phone.devices.list()).toHaveLength(2);
   expect(admission.admitted().map(({ admittedAt }) => admittedAt > 1e12)).toEqual([true, true]);
 });
+
+test.for([
+  ["joins", "smaller"],
+  ["joins", "greater"],
+  ["invites", "smaller"],
+] as const)("a restored backup that %s does not admit the removed original, whose id is %s", async ([role, order]) => {
+  const stores = [new Map<string, Uint8Array>(), new Map<string, Uint8Array>()] as const;
+  const [one, other] = await Promise.all([start({}, stores[0]), start({}, stores[1])]);
+  const isFirst = one.peer.id < other.peer.id === (order === "smaller");
+  const [phone, laptop, secrets] = isFirst ? [one, other, stores[0]] : [other, one, stores[1]];
+  await pair(laptop, phone);
+  await phone.peer.transport.stop();
+  await laptop.devices.remove(phone.peer.id);
+  const replacement = await start({}, new Map(secrets));
+  await (role === "joins" ? pair(laptop, replacement) : pair(replacement, laptop));
+  await Promise.all([replacement.peer.transport.stop(), laptop.peer.transport.stop()]);
+
+  const [host, lost] = [await laptop.restart(), await phone.restart()];
+  await expect.poll(() => noticed(lost.peer, "DEVICE_REMOVED"), PATIENT).toBeDefined();
+  await expect(lost.devices.join(await host.devices.invite())).rejects.toThrow("renewIdentity");
+  await expect(host.devices.join(await lost.devices.invite())).rejects.toThrow("renewIdentity");
+  expect(host.peer.count("up")).toBe(0);
+  await linked(host.peer, (await replacement.restart()).peer);
+});
+
+test("a device that missed a removal and the return of a copy ends its link to the original", async () => {
+  const secrets = new Map<string, Uint8Array>();
+  const [laptop, tablet, phone] = await Promise.all([start(), start(), start({}, secrets)]);
+  for (const device of [tablet, phone]) await pair(laptop, device);
+  await linked(tablet.peer, phone.peer);
+  await Promise.all([tablet.peer.transport.stop(), phone.peer.transport.stop()]);
+  await laptop.devices.remove(phone.peer.id);
+  const replacement = await start({}, new Map(secrets));
+  await pair(laptop, replacement);
+  await Promise.all([replacement.peer.transport.stop(), laptop.peer.transport.stop()]);
+  const [uninformed, lost] = [await tablet.restart(), await phone.restart()];
+  await linked(uninformed.peer, lost.peer);
+  const isLinked = isLinkedAtNextFrame(uninformed, lost);
+  const { peer } = await laptop.restart();
+  await linked(peer, uninformed.peer);
+  peer.transport.send(peer.linkTo(uninformed.peer), Uint8Array.of(1));
+  expect(await isLinked).toBe(false);
+});
+
+test("a removed device gets a notice, and links with all devices once it has returned", async () => {
+  const [a, b, stopped] = await triangle();
+  await stopped.peer.transport.stop();
+  await a.devices.remove(stopped.peer.id);
+  await expect.poll(() => b.devices.list()).toHaveLength(1);
+  const c = await stopped.restart();
+  const refusals = (): unknown[] => c.devices.list().map(({ refusesThisDevice }) => refusesThisDevice);
+  await expect.poll(refusals, PATIENT).toEqual([true, true]);
+  expect(noticed(c.peer, "DEVICE_REMOVED")).toContain("join with a new code");
+  await pair(a, c);
+  await linked(b.peer, c.peer);
+  expect(refusals()).toEqual([undefined, undefined]);
+});
+
+test("names reach all devices, and concurrent renames end in one name", async () => {
+  const [a, b, c] = await Promise.all([start(), start(), start()]);
+  const namesOfFirst = (...all: Device[]): unknown[] =>
+    all.map(({ devices }) => devices.list().find(({ peer }) => peer === a.peer.id)?.label ?? devices.label());
+  await b.devices.join(await a.devices.invite({ label: "phone" }), { label: "laptop" });
+  expect(b.devices.label()).toBe("phone");
+  await pair(b, c);
+  await expect.poll(() => namesOfFirst(a, b, c)).toEqual(["laptop", "laptop", "laptop"]);
+  await Promise.all([a.devices.rename(a.peer.id, "desk"), c.devices.rename(a.peer.id, "office")]);
+  await expect.poll(() => namesOfFirst(a, b, c)).toEqual(["office", "office", "office"]);
+  await b.peer.transport.stop();
+  await a.devices.rename(a.peer.id, "");
+  const back = await b.restart();
+  await expect.poll(() => namesOfFirst(a, back, c)).toEqual(["", "", ""]);
+  await expect(a.devices.rename("phone", "x")).rejects.toThrow("rename takes a peer id");
+  await expect(a.devices.rename(b.peer.id, "x".repeat(101))).rejects.toThrow("at most 100");
+  await a.devices.remove(c.peer.id);
+  expect(await a.devices.rename(c.peer.id, "x")).toBe(false);
+});

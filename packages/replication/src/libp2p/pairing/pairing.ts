@@ -26,7 +26,7 @@ export interface InviteOptions {
 
 /** Options of {@link Pairing.join}. */
 export interface JoinOptions {
-  /** A name for the device that created the invite, at most 100 characters. */
+  /** A name for the device that created the invite, unless that has one. At most 100 characters. */
   readonly label?: string;
   /** Aborts the call, which then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
@@ -49,6 +49,13 @@ export interface Pairing extends Admission {
   revoke(code: string): Promise<boolean>;
   /** Returns the paired devices, online or not. */
   list(): PairedDevice[];
+  /** Returns the name under which the other devices list this one. It is empty until a device gives it one. */
+  label(): string;
+  /**
+   * Names a paired device, or this one, on all devices. Returns false if the peer is neither. Fails with `INVALID_OPTIONS` for
+   * a label of more than 100 characters, and for anything that is not a peer id.
+   */
+  rename(peer: PeerId, label: string): Promise<boolean>;
   /**
    * Ends the link to a device and refuses it, here and on all other paired devices, until it is paired again. Devices that
    * entered through it and that this one does not list are removed too. Returns
@@ -184,10 +191,26 @@ export class DevicePairing implements Pairing {
     return this.#running().list();
   }
 
+  label(): string {
+    return this.#running().store.roll.own?.label ?? "";
+  }
+
+  async rename(peer: PeerId, label: string): Promise<boolean> {
+    checkLabel(label);
+    const devices = this.#running();
+    if (peer !== devices.transport.self && !devices.admits(peer)) {
+      checkPeerId("rename", peer, devices.list());
+      return false;
+    }
+    devices.store.roll.enlist(peer);
+    await devices.store.rename(peer, label);
+    return true;
+  }
+
   async remove(peer: PeerId): Promise<boolean> {
     const devices = this.#running();
     if (!devices.admits(peer)) {
-      checkPeerId(peer, devices.list());
+      checkPeerId("remove", peer, devices.list());
       // Until an earlier call has stored its removal, the link is up, and a failure takes the removal back.
       await this.#removing.get(peer);
       return false;
@@ -222,8 +245,8 @@ function checkLabel(label: string): void {
 }
 
 /** A caller that ignores the result of `remove` must not believe that a lost device is locked out. */
-function checkPeerId(peer: PeerId, paired: readonly PairedDevice[]): void {
-  const advice = "remove takes a peer id, the field `peer` of an entry of list()";
+function checkPeerId(method: string, peer: PeerId, paired: readonly PairedDevice[]): void {
+  const advice = `${method} takes a peer id, the field \`peer\` of an entry of list()`;
   if (typeof peer !== "string") throw invalid(advice);
   const labelled = paired.filter(({ label }) => label === peer && label !== "").map((device) => device.peer);
   if (labelled.length > 0) {

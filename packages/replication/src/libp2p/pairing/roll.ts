@@ -1,6 +1,19 @@
 import { decodeJson, encodeJson } from "../../bytes.ts";
 import type { Introductions, Roll, RollEntry } from "../admission-types.ts";
-import { type Entry, after, compare, isPeerId, labelOf, merge, parseEntries, removalsAfter, toParts } from "./entry.ts";
+import {
+  type Entry,
+  after,
+  compare,
+  isPeerId,
+  labelOf,
+  laterName,
+  merge,
+  parseEntries,
+  removalsAfter,
+  renamed,
+  toParts,
+} from "./entry.ts";
+import { opensLock } from "./passes.ts";
 
 /** A decision, and which member told of it; undefined for one that was made here. */
 export interface StoredEntry extends Entry {
@@ -41,6 +54,10 @@ export class AdmissionRoll implements Roll {
   self = "";
   /** What a device says about itself: its key and vouchers, or that it leaves. Daemons say nothing. */
   own: Entry | undefined;
+  /** Those of this device; see `passes.ts`. */
+  passes: string | undefined;
+  /** See `Transport.bans`. */
+  onDiscard: (() => void) | undefined = undefined;
   /** Called when a member confirms that this device has left. */
   onLeft: (() => void) | undefined;
   /** The peers of a discarded roll. They are refused until they have an entry again, and no member is notified. */
@@ -75,6 +92,11 @@ export class AdmissionRoll implements Roll {
     return this.#entries.has(peer) ? this.get(peer)?.isBanned === true : this.discarded.has(peer);
   }
 
+  isFormerCopy(peer: string, passes: string | undefined): boolean {
+    const entry = this.get(peer);
+    return entry?.isRemoved === false && entry.lock !== undefined && !opensLock(passes, entry.lock);
+  }
+
   /** All admitted peers. */
   members(): string[] {
     return [...new Set([...this.#entries.keys(), ...this.#named.keys()])].filter((peer) => this.admits(peer));
@@ -85,6 +107,26 @@ export class AdmissionRoll implements Roll {
     for (const peer of [...this.#entries.keys(), ...this.#named.keys()]) this.discarded.add(peer);
     this.#entries.clear();
     this.#named.clear();
+    this.onDiscard?.();
+  }
+
+  /** Changes fields of a peer's entry, or of `own`. Returns a function that restores the entry's name. */
+  amend(peer: string, fields: Partial<Pick<Entry, "label" | "renames" | "lock">>): () => void {
+    const known = peer === this.self ? this.own : this.get(peer);
+    if (known === undefined) return () => {};
+    if (peer === this.self) this.own = { ...known, ...fields };
+    else this.#entries.set(peer, { ...known, ...fields });
+    return () => void this.amend(peer, { label: known.label, renames: known.renames });
+  }
+
+  /** Returns whether a member's list has changed the name of this device. */
+  #takeOwnName(roll: readonly Entry[]): boolean {
+    const [own, told] = [this.own, roll.find(({ peer }) => peer === this.self)];
+    if (own === undefined || told === undefined) return false;
+    const name = laterName(own, told);
+    if (name.label === own.label && name.renames === own.renames) return false;
+    this.amend(this.self, name);
+    return true;
   }
 
   /** Gives an entry to a member that older nodes and daemons know without one. Any decision overrules it. */
@@ -105,7 +147,15 @@ export class AdmissionRoll implements Roll {
   decide(peer: string, isRemoved: boolean, label: string, isBanned = false): () => void {
     const known = this.get(peer);
     const { inviter, key, invites, vouchers, removals } = known ?? {};
-    const entry = { peer, at: after(known), isRemoved, label: labelOf(label), vouchers, removals, since: Date.now() };
+    const entry = {
+      peer,
+      at: after(known),
+      isRemoved,
+      ...nameAfter(known, label),
+      vouchers,
+      removals,
+      since: Date.now(),
+    };
     if (isRemoved) {
       // Only a device knows all members: those of a daemon may be in its settings.
       const keeps = this.own && [this.self, ...this.members().filter((other) => other !== peer)];
@@ -115,7 +165,7 @@ export class AdmissionRoll implements Roll {
       this.#entries.set(peer, { ...entry, at, ...(isBanned && { isBanned }), ...details });
     } else if (known?.isRemoved === false) {
       const { isUnheeded: _, by: _by, ...rest } = known;
-      this.#entries.set(peer, { ...rest, label: entry.label || known.label });
+      this.#entries.set(peer, { ...rest, ...nameAfter(known, label) });
     } else this.#entries.set(peer, { ...entry, inviter: this.self || undefined });
     return () => {
       if (known === undefined) this.#entries.delete(peer);
@@ -163,7 +213,7 @@ export class AdmissionRoll implements Roll {
       const at = own.isRemoved ? after(known) : Math.max(own.at, known.at);
       const isSame = own.isRemoved || at === known.at;
       const keeps = at === own.at ? own.keeps : undefined;
-      others.push({ ...own, at, label: known.label, inviter: isSame ? known.inviter : own.inviter, keeps });
+      others.push({ ...own, at, ...laterName(known, own), inviter: isSame ? known.inviter : own.inviter, keeps });
     }
     this.takeDecisions(by, others);
   }
@@ -172,7 +222,7 @@ export class AdmissionRoll implements Roll {
     if (this.isBanned(by)) return;
     const isNews = (told: Entry): boolean => merge(this.get(told.peer), told) !== this.get(told.peer);
     let news = roll.filter((told) => isPeerId(told.peer) && told.peer !== this.self && isNews(told));
-    if (news.length === 0) return;
+    if (!this.#takeOwnName(roll) && news.length === 0) return;
     // Before the merge: what arrives together with a removal did not come from the removed device.
     for (const told of news) {
       const known = this.get(told.peer);
@@ -259,6 +309,12 @@ export class AdmissionRoll implements Roll {
     this.#watchers.add(fn);
     return () => void this.#watchers.delete(fn);
   }
+}
+
+/** A decision without a label keeps the known one. */
+function nameAfter(known: Entry | undefined, label: string): Pick<Entry, "label" | "renames"> {
+  if (known === undefined) return { label: labelOf(label) };
+  return label === "" || label === known.label ? laterName(known, known) : renamed(known, label);
 }
 
 export function remember(names: Map<string, string>, peer: string, by: string): void {

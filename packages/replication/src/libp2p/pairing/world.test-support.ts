@@ -67,13 +67,17 @@ export class World {
   }
 
   areLinked(one: string, other: string): boolean {
-    return this.roll(one).admits(other) && this.roll(other).admits(one);
+    return this.#accepts(one, other) && this.#accepts(other, one);
+  }
+
+  #accepts(host: string, peer: string): boolean {
+    return this.roll(host).admits(peer) && !this.roll(host).isFormerCopy(peer, this.roll(peer).passes);
   }
 
   /** One device dials another, with vouchers if it is refused. Their rolls cross, as on a new link. */
   async meet(one: string, other: string): Promise<void> {
     if (!this.roll(one).admits(other)) return;
-    if (!this.roll(other).admits(one)) {
+    if (!this.#accepts(other, one)) {
       await this.at(other).handshake.answer(one, new Uint8Array(0), encodeGreeting(this.roll(one), other));
     }
     if (!this.areLinked(one, other)) return;
