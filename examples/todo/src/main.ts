@@ -2,17 +2,18 @@
 import { randomUUID } from "node:crypto";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
-import { createNode, lwwMap } from "coppice";
+import { type Notice, createNode, lwwMap } from "coppice";
 import { levelStorage } from "coppice/level";
 import { type KeyRing, createKeyRing, reseal, sealStatus, sealed } from "coppice/sealed";
 import { KEEPER, handOverKeys } from "./handover.ts";
 import { keep } from "./keeper.ts";
 import { loadKeys, splitCode, withKeys } from "./key.ts";
+import { adviceAfterRemoval, checkName, describeDevices, nameAfterFolder, nameOf } from "./names.ts";
 import { startNetwork } from "./network.ts";
 import { Removals } from "./removals.ts";
 
 const HELP =
-  "Type an item to add it. Commands: /done N, /delete N, /invite, /keeper, /devices, /unpair N, /rotate, /leave, /quit";
+  "Type an item to add it. Commands: /done N, /delete N, /invite, /keeper, /devices, /name NAME, /rename N NAME, /unpair N, /rotate, /leave, /quit";
 const itemMap = lwwMap<{ text: string; done: boolean }>();
 
 function pick<Item>(items: readonly Item[], number: string): Item {
@@ -44,11 +45,16 @@ async function runDevice(data: string, relay: string | undefined, code: string |
   const type = sealed(itemMap, ring);
   await using network = await startNetwork(data, relay);
   const { devices, transport } = network;
-  await using node = await createNode({ types: [type], storage: levelStorage(`${data}/node`), transport });
-  node.onPeer((event, peer) => print(`Device ${peer.slice(-6)} is ${event === "join" ? "online" : "offline"}.`));
+  const onNotice = (notice: Notice): void => {
+    if (notice.code === "DEVICE_REMOVED") adviceAfterRemoval(data).forEach(print);
+    else if (["STORAGE_FAILED", "MOVED_ASIDE"].includes(notice.code)) report(notice.message);
+  };
+  await using node = await createNode({ types: [type], storage: levelStorage(`${data}/node`), transport, onNotice });
+  node.onPeer((event, peer) => print(`${nameOf(devices, peer)} is ${event === "join" ? "online" : "offline"}.`));
   await loadKeys(ring, node, data, joining?.keys ?? []);
   ring.subscribe(() => print(`Using key ${ring.keys()[0]?.generation}.`));
   if (joining !== undefined) await devices.join(joining.invite);
+  await nameAfterFolder(node, devices, data);
   const removals = new Removals(devices, ring, data);
   const updateKeys = handOverKeys(node, devices, ring, removals, report);
 
@@ -67,7 +73,7 @@ async function runDevice(data: string, relay: string | undefined, code: string |
     await reseal(list, { allowLocked: true });
     print("The list is encrypted with a new key.");
   };
-  const commands: Record<string, (number: string) => unknown> = {
+  const commands: Record<string, (number: string, ...words: string[]) => unknown> = {
     "/done": (number) => {
       const [id, item] = pick(items(), number);
       return list.mutate((map) => map.set(id, { ...item, done: !item.done }));
@@ -78,15 +84,17 @@ async function runDevice(data: string, relay: string | undefined, code: string |
       const code = await removals.invite(KEEPER);
       print(`On an always-on machine, run: npm run todo -- --keeper --join ${code}`);
     },
-    "/devices": () => devices.list().forEach(({ peer, label }, index) => print(`  ${index + 1}. ${peer} ${label}`)),
+    "/devices": () => describeDevices(node, devices).forEach(print),
+    "/name": (...words) => devices.rename(node.id, checkName(words.join(" "))),
+    "/rename": (number, ...words) => devices.rename(pick(devices.list(), number).peer, checkName(words.join(" "))),
     "/unpair": (number) => devices.remove(pick(devices.list(), number).peer).then(encryptAgain),
     "/rotate": () => ring.rotate().then(encryptAgain),
     "/leave": async () => print(`This device has left.${(await devices.leave()) ? "" : " Type /unpair on another."}`),
   };
   const run = async (line: string): Promise<unknown> => {
-    const [command = "", number = ""] = line.split(/\s+/);
+    const [command = "", number = "", ...words] = line.split(/\s+/);
     await updateKeys();
-    if (line.startsWith("/")) return (commands[command] ?? (() => print(HELP)))(number);
+    if (line.startsWith("/")) return (commands[command] ?? (() => print(HELP)))(number, ...words);
     // The id sorts items by time, and is unique across devices.
     return await list.mutate((map) => map.set(`${Date.now()}-${randomUUID()}`, { text: line, done: false }));
   };

@@ -46,7 +46,7 @@ async function invited(device: ReturnType<typeof start>, command: string): Promi
 
 async function unpair(device: ReturnType<typeof start>, folder: string): Promise<void> {
   device.type("/devices");
-  const listed = new RegExp(`(\\d)\\. \\w+ ${folder.split("/")[1]}`);
+  const listed = new RegExp(`(\\d)\\. ${folder.split("/")[1]}`);
   await expect.poll(device.output).toMatch(listed);
   device.type(`/unpair ${listed.exec(device.output())?.[1]}`);
   await device.shows("encrypted with a new key");
@@ -96,8 +96,17 @@ test("two devices pair through the relay, share the list, and find each other af
   await first.shows("2. [ ] bread");
   first.type("/delete 1");
   await second.shows("1. [ ] bread");
+  first.type("/name my laptop\n/rename 1 my phone\ntea");
+  await second.shows("tea");
+  second.type("/devices");
+  await second.shows("This is my phone. It is paired with:\n  1. my laptop (online");
   first.type("/unpair 1");
-  await second.shows("is offline");
+  await second.shows("my laptop is offline");
+  await second.shows("npm run todo -- --data todo-data/second --join CODE");
+  second.type("jam");
+  await quit(second);
+  start(cwd, "--data", "todo-data/second", ...(await invited(first, "/invite")).slice(2));
+  await first.shows("jam");
 });
 
 test(
