@@ -1,7 +1,6 @@
-import { CLOCK_EPOCH_MS } from "@coppice/crdt";
+import { CLOCK_EPOCH_MS, VersionVector } from "@coppice/crdt";
 import { encodeGroupId } from "@coppice/storage";
 import { ReplicationError } from "../../error.ts";
-import { NO_POINT } from "../sync/member-reads.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
@@ -89,8 +88,9 @@ export class ClockGuard {
     const limits = [NOTICED_OFFSET_MS, this.#core.limits.clockSkewMaxMs];
     if (!limits.some((limit) => behindMs > limit && Math.max(provenMs, knownMs) <= limit)) return false;
     freshness.fence ??= { key: encodeGroupId(`~fence${++peer.progress.lastFence}`), askedAt: ours };
-    fences.add(freshness.fence.key);
-    peer.post(encodeMessage({ ...NO_POINT, key: freshness.fence.key }));
+    const { key } = freshness.fence;
+    fences.add(key);
+    peer.post(encodeMessage({ kind: "point", key, epoch: 0, id: 0, isReply: false, vector: new VersionVector() }));
     // This requests a heartbeat, of which a quiet link carries one a minute.
     if (isQuiet(peer)) peer.post(encodeAnyMessage({ kind: "links", added: [], removed: [] }));
     return true;

@@ -10,14 +10,16 @@
  * at its first contact with a peer sets its whole state aside.
  */
 import { VersionVector } from "@coppice/crdt";
-import { formatGroupId } from "@coppice/storage";
-import type { RoleEnvironment } from "../core.ts";
+import { type GroupSnapshot, formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../directory/group.ts";
+import type { GroupEngine } from "../group/engine.ts";
 import { stateToKeep } from "../group/kept-state.ts";
 import { spansRestore } from "../group/restored-epoch.ts";
+import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Approach, GroupRef, Message, Objection } from "../wire/messages.ts";
+import type { AntiEntropy } from "./anti-entropy.ts";
 import { backlogOf } from "./backlog.ts";
 import type { KnownMembers } from "./known-members.ts";
 
@@ -28,6 +30,16 @@ export interface OutsideEnvironment {
   approach(): Approach;
   /** Stores the cause for the next run. */
   save(cause: OutsideCause | undefined): void;
+}
+
+/** What this class needs of a member's core. */
+interface RoleEnvironment {
+  readonly core: CoreEnvironment;
+  readonly antiEntropy: AntiEntropy;
+  readonly table: {
+    replace(group: Group, ref: GroupRef, how: { fill(next: GroupEngine): void; tellsWatchers: boolean }): void;
+  };
+  readonly owner: { readonly pipeline: { supersede(state: GroupSnapshot): void } };
 }
 
 interface OwnDeletions {
