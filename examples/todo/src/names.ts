@@ -1,7 +1,7 @@
 // The names of the devices, and what the program says about them.
 import { basename } from "node:path";
 import type { Node } from "coppice";
-import type { Pairing } from "coppice/libp2p";
+import type { NamedPairing } from "coppice/libp2p";
 import { KEEPER } from "./handover.ts";
 
 /** A device with the keeper's name would get no keys. */
@@ -11,16 +11,16 @@ export function checkName(name: string): string {
 }
 
 /** The first device has no invite that names it. */
-export async function nameAfterFolder(node: Node, devices: Pairing, data: string): Promise<void> {
+export async function nameAfterFolder(node: Node, devices: NamedPairing, data: string): Promise<void> {
   if (devices.label() === "") await devices.rename(node.id, `device-${basename(data).slice(0, 50)}`);
 }
 
-export function nameOf(devices: Pairing, peer: string): string {
+export function nameOf(devices: NamedPairing, peer: string): string {
   // Unlike `list`, the roll also has removed devices, and can be read while the node closes.
   return devices.roll?.entries().find((entry) => entry.peer === peer)?.label || peer.slice(-6);
 }
 
-export function describeDevices(node: Node, devices: Pairing): string[] {
+export function describeDevices(node: Node, devices: NamedPairing): string[] {
   const online = new Set(node.peers().map(({ id }) => id));
   const lines = devices.list().map(({ peer, refusesThisDevice }, index) => {
     const absence = refusesThisDevice ? "refuses this device" : "offline";

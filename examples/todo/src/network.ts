@@ -1,11 +1,11 @@
 // How a device or the keeper reaches the others.
 import { readFile, writeFile } from "node:fs/promises";
 import type { Transport } from "coppice";
-import { type Pairing, libp2pTransport, pairing } from "coppice/libp2p";
+import { type NamedPairing, libp2pTransport, pairing } from "coppice/libp2p";
 import { type Relay, relays, startRelay } from "coppice/relay";
 
 export interface Network extends AsyncDisposable {
-  readonly devices: Pairing;
+  readonly devices: NamedPairing;
   readonly transport: Transport;
 }
 

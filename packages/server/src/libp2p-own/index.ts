@@ -13,6 +13,7 @@ export {
   directMessages,
   overLibp2p,
   type PairedDevice,
+  type NamedPairing,
   type Pairing,
   pairing,
   parseInvite,

@@ -19,6 +19,7 @@ export {
   directMessages,
   libp2pTransport,
   type PairedDevice,
+  type NamedPairing,
   type Pairing,
   pairing,
   parseInvite,

@@ -12,7 +12,7 @@ import { AdmissionStore } from "./admission-store.ts";
 import { DaemonAdmission } from "./daemon-admission.ts";
 import { directMessages } from "./direct-messages.ts";
 import { formatInvite, parseInvite } from "./invite-text.ts";
-import { type Pairing, pairing } from "./pairing.ts";
+import { type NamedPairing, pairing } from "./pairing.ts";
 
 const lab = new RelayLab();
 afterEach(() => lab.close());
@@ -20,7 +20,7 @@ const PATIENT = { timeout: 20_000 };
 
 interface Device {
   readonly peer: TestPeer;
-  readonly devices: Pairing;
+  readonly devices: NamedPairing;
   /** Starts the stopped device again, on its former port. */
   restart(): Promise<Device>;
 }

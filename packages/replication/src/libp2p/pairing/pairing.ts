@@ -49,13 +49,6 @@ export interface Pairing extends Admission {
   revoke(code: string): Promise<boolean>;
   /** Returns the paired devices, online or not. */
   list(): PairedDevice[];
-  /** Returns the name under which the other devices list this one. It is empty until a device gives it one. */
-  label(): string;
-  /**
-   * Names a paired device, or this one, on all devices. Returns false if the peer is neither. Fails with `INVALID_OPTIONS` for
-   * a label of more than 100 characters, and for anything that is not a peer id.
-   */
-  rename(peer: PeerId, label: string): Promise<boolean>;
   /**
    * Ends the link to a device and refuses it, here and on all other paired devices, until it is paired again. Devices that
    * entered through it and that this one does not list are removed too. Returns
@@ -72,6 +65,17 @@ export interface Pairing extends Admission {
    * the original is not affected. With `overLibp2p`, this takes effect once the libp2p node has a new private key.
    */
   renewIdentity(): Promise<void>;
+}
+
+/** A {@link Pairing} whose devices can be renamed. */
+export interface NamedPairing extends Pairing {
+  /** Returns the name under which the other devices list this one. It is empty until a device gives it one. */
+  label(): string;
+  /**
+   * Names a paired device, or this one, on all devices. Returns false if the peer is neither. Fails with `INVALID_OPTIONS` for
+   * a label of more than 100 characters, and for anything that is not a peer id.
+   */
+  rename(peer: PeerId, label: string): Promise<boolean>;
 }
 
 /**
@@ -93,14 +97,14 @@ export interface Pairing extends Admission {
  * await Promise.all([first.close(), second.close()]);
  * ```
  */
-export function pairing(): Pairing {
+export function pairing(): NamedPairing {
   return new DevicePairing();
 }
 
 const INVITE_OPTIONS: OptionNames<InviteOptions> = { label: true, expiresInSeconds: true, domains: true };
 const JOIN_OPTIONS: OptionNames<JoinOptions> = { label: true, signal: true };
 
-export class DevicePairing implements Pairing {
+export class DevicePairing implements NamedPairing {
   readonly advice = "to pair the two devices, call `invite` on one and `join` on the other";
   #devices: Devices | undefined;
   #isOpening = false;
