@@ -43,6 +43,8 @@ export function isLinkProtocol(protocol: string): boolean {
 
 /** Among the addresses of a HELLO, offers a quiet channel; see keep-alive.ts. Releases skip it, since it is no multiaddr. */
 export const QUIET = "quiet";
+/** An address of a hello that begins so carries `Roll.passes` instead. */
+export const PASSES = "passes ";
 
 /** In the same way, offers PART and CREDIT frames; see send-window.ts. */
 export const CREDITS = "credits";
@@ -66,7 +68,7 @@ export const FrameType = {
 export type FrameType = (typeof FrameType)[keyof typeof FrameType];
 
 /** Why a stream will not be the link. */
-export const RejectReason = { duplicateLink: 1, duplicateIdentity: 2, version: 3 } as const;
+export const RejectReason = { duplicateLink: 1, duplicateIdentity: 2, version: 3, formerCopy: 4 } as const;
 
 /** Why a link ends. */
 export const ByeReason = { closed: 1, otherIncarnation: 2 } as const;

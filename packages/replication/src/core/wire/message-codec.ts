@@ -69,6 +69,8 @@ const KINDS = [
   "links",
   "known",
   "bundle",
+  "outside",
+  "objection",
 ];
 const INTENTS: readonly VectorIntent[] = ["ask", "answer", "tell"];
 const REPAIRED = 1;
@@ -84,6 +86,7 @@ let kept = new Writer(1024);
 export type CommonMessage = Exclude<
   Message,
   | ServerMessage
+  | { kind: "outside" | "objection" }
   | {
       kind: "limit" | "heartbeat" | "links" | "list" | "state" | "check" | "checksums" | "sketch" | "members" | "known";
     }

@@ -26,7 +26,7 @@ export interface InviteOptions {
 
 /** Options of {@link Pairing.join}. */
 export interface JoinOptions {
-  /** A name for the device that created the invite, at most 100 characters. */
+  /** A name for the device that created the invite, unless that has one. At most 100 characters. */
   readonly label?: string;
   /** Aborts the call, which then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
@@ -67,6 +67,17 @@ export interface Pairing extends Admission {
   renewIdentity(): Promise<void>;
 }
 
+/** A {@link Pairing} whose devices can be renamed. */
+export interface NamedPairing extends Pairing {
+  /** Returns the name under which the other devices list this one. It is empty until a device gives it one. */
+  label(): string;
+  /**
+   * Names a paired device, or this one, on all devices. Returns false if the peer is neither. Fails with `INVALID_OPTIONS` for
+   * a label of more than 100 characters, and for anything that is not a peer id.
+   */
+  rename(peer: PeerId, label: string): Promise<boolean>;
+}
+
 /**
  * Returns the `admission` for one transport. It is stored with the node's data.
  *
@@ -86,14 +97,14 @@ export interface Pairing extends Admission {
  * await Promise.all([first.close(), second.close()]);
  * ```
  */
-export function pairing(): Pairing {
+export function pairing(): NamedPairing {
   return new DevicePairing();
 }
 
 const INVITE_OPTIONS: OptionNames<InviteOptions> = { label: true, expiresInSeconds: true, domains: true };
 const JOIN_OPTIONS: OptionNames<JoinOptions> = { label: true, signal: true };
 
-export class DevicePairing implements Pairing {
+export class DevicePairing implements NamedPairing {
   readonly advice = "to pair the two devices, call `invite` on one and `join` on the other";
   #devices: Devices | undefined;
   #isOpening = false;
@@ -184,10 +195,26 @@ export class DevicePairing implements Pairing {
     return this.#running().list();
   }
 
+  label(): string {
+    return this.#running().store.roll.own?.label ?? "";
+  }
+
+  async rename(peer: PeerId, label: string): Promise<boolean> {
+    checkLabel(label);
+    const devices = this.#running();
+    if (peer !== devices.transport.self && !devices.admits(peer)) {
+      checkPeerId("rename", peer, devices.list());
+      return false;
+    }
+    devices.store.roll.enlist(peer);
+    await devices.store.rename(peer, label);
+    return true;
+  }
+
   async remove(peer: PeerId): Promise<boolean> {
     const devices = this.#running();
     if (!devices.admits(peer)) {
-      checkPeerId(peer, devices.list());
+      checkPeerId("remove", peer, devices.list());
       // Until an earlier call has stored its removal, the link is up, and a failure takes the removal back.
       await this.#removing.get(peer);
       return false;
@@ -222,8 +249,8 @@ function checkLabel(label: string): void {
 }
 
 /** A caller that ignores the result of `remove` must not believe that a lost device is locked out. */
-function checkPeerId(peer: PeerId, paired: readonly PairedDevice[]): void {
-  const advice = "remove takes a peer id, the field `peer` of an entry of list()";
+function checkPeerId(method: string, peer: PeerId, paired: readonly PairedDevice[]): void {
+  const advice = `${method} takes a peer id, the field \`peer\` of an entry of list()`;
   if (typeof peer !== "string") throw invalid(advice);
   const labelled = paired.filter(({ label }) => label === peer && label !== "").map((device) => device.peer);
   if (labelled.length > 0) {
