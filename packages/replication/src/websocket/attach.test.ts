@@ -106,14 +106,27 @@ test("a request that offers another protocol, as Java's client does, reaches the
   expect([response.statusCode, await text(response)]).toEqual([200, "body"]);
 });
 
-test("an upgrade behind a request that is not answered yet ends only its connection", async () => {
+test("requests that offer another protocol keep their headers and their connection, also behind an unanswered one", async () => {
   const { server, origin } = await start();
-  const paths: unknown[] = [];
-  server.on("request", ({ url }) => paths.push(url));
+  const seen: unknown[] = [];
+  server.on("connection", () => seen.push("connection"));
+  server.on("request", ({ url, headers }) => seen.push([url, headers.upgrade]));
   const socket = connect(Number(new URL(origin).port), "127.0.0.1").on("error", () => {});
+  onTestFinished(() => void socket.destroy());
   socket.write(
     "GET /a HTTP/1.1\r\nHost: a\r\n\r\nGET /b HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: h2c\r\n\r\n",
   );
-  await new Promise((resolve) => socket.resume().on("close", resolve));
-  expect(paths).toEqual(["/a"]);
+  await expect.poll(() => seen).toEqual(["connection", ["/a", undefined], ["/b", "h2c"]]);
+});
+
+test("the request handler still accepts its own WebSockets", async () => {
+  const { server, origin } = await start();
+  const other = new WebSocketServer({ noServer: true });
+  server.on("request", (request) =>
+    other.handleUpgrade(request, request.socket, Buffer.alloc(0), (chat) => chat.send("welcome")),
+  );
+  const [client, chat] = [await dial(`${origin}/v1/link`), new WebSocket(`${origin}/chat`)];
+  onTestFinished(() => chat.terminate());
+  expect(String((await once(chat, "message"))[0])).toBe("welcome");
+  await expect.poll(() => client.login).toBe("accepted");
 });

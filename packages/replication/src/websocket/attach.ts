@@ -3,7 +3,8 @@ import type { IncomingMessage } from "node:http";
 import type { Server } from "node:net";
 import type { Duplex } from "node:stream";
 import { checkNames, checkStrings, invalid } from "../option-checks.ts";
-import { keepBodies, readAgain } from "./read-again.ts";
+import { declineUpgrades } from "./decline-upgrades.ts";
+import { readAgain } from "./read-again.ts";
 import { checkServer, divert, loopbackHosts } from "./shared-server.ts";
 
 /** Options of {@link AttachableClients.attach}. */
@@ -33,11 +34,16 @@ export function attachPath(server: Server, options: AttachOptions, taker: Taker)
   if (typeof path !== "string" || !path.startsWith("/")) throw invalid('path must begin with "/", as in "/v1/link"');
   checkServer("attach", server);
   const takers = attached.get(server) ?? new Map<Taker, string>();
-  if (!attached.has(server)) keepBodies(server, () => takers.size > 0 && server.listenerCount("upgrade") === 1);
+  const isForHandler = (request: IncomingMessage): boolean =>
+    takers.size > 0 &&
+    server.listenerCount("upgrade") === 1 &&
+    server.listenerCount("request") > 0 &&
+    ![...takers.values()].includes(pathOf(request));
+  if (!attached.has(server)) declineUpgrades(server, isForHandler);
   if (takers.size === 0) server.on("upgrade", answerUntaken);
   attached.set(server, takers.set(taker, path));
   const stop = divert(server, "upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-    if (request.url?.split("?", 1)[0] !== path) return false;
+    if (pathOf(request) !== path) return false;
     // After a hot reload, the second node fails to lock the storage, and the first must keep its clients.
     if (!taker.isRunning() && [...takers].some(([other, own]) => own === path && other.isRunning())) return false;
     taker.upgrade(request, socket, head, hosts ?? loopbackHosts(request));
@@ -50,7 +56,14 @@ export function attachPath(server: Server, options: AttachOptions, taker: Taker)
   };
 }
 
-/** Node.js reports upgrades only to a server with a listener, and then neither answers them nor treats them as requests. */
+function pathOf({ url }: IncomingMessage): string {
+  return url?.split("?", 1)[0] ?? "";
+}
+
+/**
+ * Node.js reports upgrades only to a server with a listener. This one answers those that `declineUpgrades` has not passed to a
+ * request handler, as on a connection that is older than the attachment.
+ */
 function answerUntaken(this: Server, request: IncomingMessage, socket: Duplex, head: Buffer): void {
   if (this.listenerCount("upgrade") > 1) return;
   // The response to an earlier request still has the socket, and Node.js throws if a second one takes it.
