@@ -3,6 +3,7 @@ import { bytesToHex } from "../bytes.ts";
 import type { Link, PeerId } from "../transport.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { Selections } from "../core/directory/selections.ts";
+import { encodedMark, rootPrefixOf } from "../core/group/subdocument-ids.ts";
 import type { Limits } from "../core/limits.ts";
 import { nodeBytes } from "../core/node-name.ts";
 import { Bucket, PeerMeter } from "../core/peers/peer-meter.ts";
@@ -162,10 +163,20 @@ export class Client extends Peer {
   override replicates({ key }: Pick<Group, "key">): boolean {
     const level = this.levels.get(key);
     if (level !== undefined) return level !== "none";
-    return this.selections.covers(key) && this.login.ruledLevelOf(key) !== "none";
+    if (!this.selections.covers(key)) return false;
+    return this.login.ruledLevelOf(key) !== "none" || this.#readsPinned(rootPrefixOf(key));
   }
 
-  /** Of a prefix only the parts that rules cover, so that a prefix of everything does not walk over every group. */
+  /** Whether it has selected a prefix, and may read the group of that very id. That permission covers the subdocuments. */
+  #readsPinned(prefix: string | undefined): boolean {
+    return (
+      prefix !== undefined &&
+      this.selections.prefixes.has(prefix) &&
+      (this.levels.get(`${prefix}!`) ?? "none") !== "none"
+    );
+  }
+
+  /** Of a prefix only the parts that it may read, so that a prefix of everything does not walk over every group. */
   override compared(): Pick<Selections, "groups" | "prefixes"> {
     const prefixes = new Set<string>();
     for (const { rules } of this.login.rights) {
@@ -173,6 +184,7 @@ export class Client extends Peer {
     }
     for (const prefix of this.selections.prefixes) {
       if (this.login.ruledLevelOf(`${prefix}!`) !== "none") prefixes.add(prefix);
+      else if (this.#readsPinned(prefix)) prefixes.add(prefix + encodedMark());
     }
     return { groups: this.selections.groups, prefixes };
   }

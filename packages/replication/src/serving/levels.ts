@@ -201,6 +201,13 @@ export class ClientLevels {
 
   #set(client: Client, key: string, level: Level | undefined, isTold = false): void {
     if (!allows(level ?? "none", "write")) this.#environment.clientPresence.leave(client, key);
+    // The level of a pinned group decides about its subdocuments.
+    if (
+      level !== client.levels.get(key) &&
+      client.selections.prefixes.has(key.slice(0, -1)) &&
+      client.login.ruledLevelOf(key) === "none"
+    )
+      this.#environment.lookups?.prefixes(client);
     if (level === undefined) return void client.levels.delete(key);
     const isHeld = this.#environment.holds(key);
     if (isHeld && level !== "none" && (client.levels.get(key) ?? "none") === "none")

@@ -1,5 +1,5 @@
 // The subdocuments of a Yjs document are groups below it, with its permissions. Each belongs to one life of its root.
-import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
+import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { SUBDOCUMENT_MARK as MARK } from "@coppice/storage/basics";
 import { isRestoredEpoch } from "./restored-epoch.ts";
 
@@ -41,4 +41,17 @@ export function rootOf(id: GroupId, type: string): GroupId | undefined {
 export function subdocumentPrefix(root: GroupId, type: string): string | undefined {
   const mayHave = typeof root !== "string" && YJS_TYPES.includes(type);
   return mayHave ? encodeGroupPrefix([...root, MARK]) : undefined;
+}
+
+/** What the mark adds to a key. */
+export function encodedMark(): string {
+  return encodeGroupPrefix([MARK]).slice(1);
+}
+
+/** The prefix of the group whose permissions apply to the subdocument of a key; undefined for other groups. */
+export function rootPrefixOf(key: string): string | undefined {
+  if (!key.includes(encodedMark())) return undefined;
+  const id = decodeGroupKey(key);
+  const root = permissionsFrom(id);
+  return root === id ? undefined : encodeGroupPrefix(root);
 }
