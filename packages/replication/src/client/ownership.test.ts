@@ -187,6 +187,11 @@ describe("writes before the sign-up", () => {
   );
 });
 
+/** Without the option `user`, an unknown opaque credential can be a second person's only on a storage that has had two users. */
+async function share(site: Site): Promise<void> {
+  for (const credential of ["eve", "dan"]) await site.signIn({ credential });
+}
+
 const WAYS: Record<string, (user: string, serial: number) => Partial<ClientOptions>> = {
   "a constant credential": (user) => ({ credential: user }),
   "a function": (user) => ({ credential: () => Promise.resolve(user) }),
@@ -194,10 +199,13 @@ const WAYS: Record<string, (user: string, serial: number) => Partial<ClientOptio
   "the option user": (user, serial) => ({ user: `${user}@example.org`, credential: () => `${user}@!${serial}` }),
 };
 
-describe.each(Object.entries(WAYS))("with %s", (_, as) => {
+describe.each(Object.entries(WAYS))("with %s", (way, as) => {
+  const isOpaque = way.startsWith("a ");
+
   test.each(["nobody", "ann", "bob"])("offline writes wait for their user after a login of %s", async (earlier) => {
     await using site = new Site();
     const there = await (await site.serve()).open(ID, notes);
+    if (isOpaque && earlier !== "ann") await share(site);
     if (earlier !== "nobody") await site.signIn(as(earlier, 1));
     await write(await site.visit(as("ann", 2)));
     const bob = await site.signIn(as("bob", 3));
@@ -210,6 +218,7 @@ describe.each(Object.entries(WAYS))("with %s", (_, as) => {
     await using site = new Site();
     const server = await site.serve();
     await write(server);
+    if (isOpaque) await share(site);
     await (await (await site.signIn(as("bob", 1))).open(ID, notes)).synced();
     await (await site.visit(as("ann", 2))).delete(ID);
     const bob = await site.signIn(as("bob", 3));
@@ -222,6 +231,7 @@ test.each(["slow", "failing"])("a deletion is not the last user's if the functio
   await using site = new Site();
   const server = await site.serve();
   await write(server);
+  await share(site);
   await (await (await site.signIn({ credential: "bob" })).open(ID, notes)).synced();
   let calls = 0;
   const credential = async (): Promise<string> => {
@@ -271,7 +281,12 @@ describe("an opaque credential that changes between an offline write and the con
     await expect.poll(() => calls).toBe(1);
     await device.connect("memory:/server-clients");
     await expect.poll(() => calls).toBe(2);
-    await expect.poll(() => told.includes("NOT_REPLICATED") || !saveState(device).getSnapshot().hasUnsent).toBe(true);
+    await expect
+      .poll(
+        () =>
+          told.includes(user ? "CREDENTIAL_REFUSED" : "NOT_REPLICATED") || !saveState(device).getSnapshot().hasUnsent,
+      )
+      .toBe(true);
     return told;
   }
 
@@ -442,4 +457,58 @@ test("the option user needs a name and a credential", async () => {
   await using site = new Site();
   for (const options of [{ user: "ann" }, { user: "", credential: "ann" }])
     await expect(site.visit(options)).rejects.toMatchObject({ code: "INVALID_OPTIONS" });
+});
+
+test.each([
+  ["after a login", true, false],
+  ["before the first login", false, false],
+  ["although a second user comes in between", true, true],
+])(
+  "offline writes under tokens that never return reach the storage's only user %s",
+  async (_, hasLogin, hasVisitor) => {
+    await using site = new Site();
+    const there = await (await site.serve()).open(ID, notes);
+    if (hasLogin) await site.signIn({ credential: "ann@1" });
+    await write(await site.visit({ credential: "ann@2" }));
+    await (
+      await (await site.visit({ credential: () => "ann@3" })).open(ID, notes)
+    ).mutate((map) => map.set("later", "y"));
+    if (hasVisitor) await site.signIn({ credential: "bob" });
+    expect(there.value()).toEqual({});
+    const ann = await site.signIn({ credential: "ann@4" });
+    await expect
+      .poll(() => [saveState(ann).getSnapshot(), there.value()])
+      .toEqual([SAVED, { offline: "x", later: "y" }]);
+  },
+);
+
+test.each(["renewal", "restart"])("the option user refuses another account after a %s", async (way) => {
+  await using site = new Site();
+  const [secret, authors, codes] = [["private", "bob"], new Set<string>(), [] as string[]];
+  const access: Access = {
+    identify: (id) => ({ id, rules: { write: [["notes"], ["private", id]] } }),
+    onWrite: ({ user }) => void authors.add(user.id),
+  };
+  const server = await site.server({ types, access });
+  await (await server.open(secret, notes)).mutate((map) => map.set("salary", "1"));
+  let cookie = "ann";
+  const options: Partial<ClientOptions> = {
+    user: "Ann",
+    credential: () => cookie,
+    onNotice: ({ code }) => void codes.push(code),
+  };
+  let device = await site.signIn(options);
+  await device.pin(["private"]);
+  await device.pin(secret);
+  cookie = "bob";
+  if (way === "renewal") device.renewCredential();
+  else await (device = await site.visit(options)).connect("memory:/server-clients");
+  await write(device);
+  await expect.poll(() => device.login).toBe("refused");
+  const there = await server.open(ID, notes);
+  await there.mutate((map) => map.set("meanwhile", "y"));
+  cookie = "ann";
+  for (const replica of [there, await device.open(ID, notes)])
+    await expect.poll(() => replica.value()).toEqual({ offline: "x", meanwhile: "y" });
+  expect([[...authors], codes, device.group(secret)]).toEqual([["ann"], ["CREDENTIAL_REFUSED"], undefined]);
 });

@@ -126,7 +126,8 @@ export interface NodeOptions<Word extends string = never> {
   readonly credential?: CredentialSource;
   /**
    * For a client, any stable name of its user, so that the storage knows whose writes it holds before a server has accepted
-   * the credential. Only a hash is stored, and it is not sent. Default: derived from the credential.
+   * the credential. The storage binds the name to the first account that is accepted for it, and the client refuses a login as
+   * another. Only a hash is stored, and it is not sent. Default: derived from the credential.
    */
   readonly user?: string | undefined;
   /**

@@ -1,6 +1,7 @@
 // Waits in line for the store, and holds it when this tab's turn has come.
 import { type StorageBackend, StorageError } from "@coppice/storage";
 import { whenAborted } from "@coppice/storage/basics";
+import { checkCredentials } from "../access/access-options.ts";
 import { claimOf } from "../client/claim.ts";
 import type { ServerLink } from "../client/protocol/link.ts";
 import { CHANGING } from "../client/protocol/writes/authors.ts";
@@ -12,6 +13,7 @@ import { browser, onPageCache, openChannel, postOnce, takeLock } from "./browser
 import { takeIn } from "./former-stores.ts";
 import { findKeys } from "./holder-keys.ts";
 import { Holder } from "./holder.ts";
+import { LentCredentials, lendCredentials } from "./lent-credentials.ts";
 import type { Shelf } from "./shelf.ts";
 
 /** The browser releases the locks of a tab one by one, so the store may be locked a moment longer than the turn. */
@@ -54,6 +56,9 @@ export class Candidate {
     browser.document?.addEventListener("resume", () => this.#lineUp(), { signal });
     onPageCache("pagehide", signal, () => this.#withdraw());
     onPageCache("pageshow", signal, () => this.#lineUp());
+    lendCredentials(environment.name, environment.options, signal, async () =>
+      this.#led?.aborted === false ? undefined : await this.#credentials(),
+    );
     this.#lineUp();
   }
 
@@ -100,7 +105,9 @@ export class Candidate {
   async #credentials(): Promise<readonly string[] | undefined> {
     const { credential = [] } = this.#environment.options;
     try {
-      return [typeof credential === "function" ? await credential({ signal: this.#life.signal }) : credential].flat();
+      return checkCredentials(
+        typeof credential === "function" ? await credential({ signal: this.#life.signal }) : credential,
+      );
     } catch {
       return undefined;
     }
@@ -137,6 +144,7 @@ export class Candidate {
       const notices: Notice[] = [];
       const node = await this.#start(notices, signal);
       link = roleOf(node).driver.serverLink;
+      if (link !== undefined) link.credentials.lender = new LentCredentials(name, link, signal);
       inherit();
       await takeIn(node, formerStores, this.#environment.kind);
       const giveWay = (): void => void (signal.aborted || this.#lineUp());

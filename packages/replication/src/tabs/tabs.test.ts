@@ -611,6 +611,40 @@ it("a tab refuses groups outside its domains", async () => {
   expect((await b.open(["a", "x"], map)).value()).toEqual({});
 });
 
+it.for(["ann", undefined])(
+  "a tab's credential replaces the leader's ended one, unless it is another account's (user: %s)",
+  async (user) => {
+    const [ended, authors] = [new Set<string>(), [] as string[]];
+    const access: Access = {
+      identify: (token) => (ended.has(token) ? undefined : { id: token.slice(0, 3), rules: { write: ["m"] } }),
+      onWrite: (write) => void authors.push(write.user.id),
+    };
+    const { server, transport } = await serve({ access });
+    const as = (credential: string) => tab({ credential, user }, { transport });
+    const end = (token: string): void => {
+      ended.add(token);
+      server.recheckAccess();
+    };
+    const old = await as("ann1");
+    await old.connect("memory:/server");
+    const replica = await old.open("m", map);
+    await expect.poll(() => old.login).toBe("accepted");
+    end("ann1");
+    await expect.poll(() => old.notices).toEqual(["CREDENTIAL_REFUSED"]);
+    await replica.mutate((m) => m.set("a", 1));
+    await as("bob1");
+    await expect.poll(() => old.notices.length).toBeGreaterThan(1);
+    await as("ann2");
+    await expect.poll(() => authors).toEqual(["ann"]);
+    await as("ann3");
+    const { length } = old.notices;
+    end("ann2");
+    await expect.poll(() => old.notices.length).toBeGreaterThan(length);
+    await replica.mutate((m) => m.set("b", 1));
+    await expect.poll(() => authors).toEqual(["ann", "ann"]);
+  },
+);
+
 describe("tabs of two users", () => {
   it("the second does not start, unless one of them has no option user", async () => {
     const { transport } = await serve();

@@ -67,6 +67,15 @@ const RECEIVING_MS = 5000;
 /** So few open groups, of so few actors, are requested on a new link without waiting to hear whether they differ. */
 const EARLY_REQUESTS_MAX = 4;
 const EARLY_ACTORS_MAX = 64;
+/** The messages that do not depend on the user. The message that fragments add up to is judged by itself. */
+const ABOUT_THE_LINK: ReadonlySet<Message["kind"]> = new Set([
+  "hello",
+  "features",
+  "heartbeat",
+  "users",
+  "credential",
+  "fragment",
+]);
 
 /**
  * A client is a node that replicates single groups with one peer, its server. The server never asks for anything, so the
@@ -111,6 +120,8 @@ export class ServerLink implements CoreRole {
   #hadOtherLogin = false;
   /** Those of the reply that comes next. */
   #users: readonly string[] | undefined;
+  /** Whether the server has taken this link for another account's, with no login of the right one since. */
+  #isMistaken = false;
 
   constructor(environment: RoleEnvironment, client: ClientRoleEnvironment, extras?: Extras) {
     this.provisional = new ProvisionalWrites(
@@ -273,6 +284,7 @@ export class ServerLink implements CoreRole {
 
   /** The former leader tab has passed writes to a claim. Only its credentials can tell whose they are. */
   inherit(claim: string, credentials: readonly string[], done: () => void): void {
+    this.writes.authors.expectUserOf(claim);
     this.credentials.inherit(credentials, (isAccepted) => {
       this.#hadOtherLogin ||= isAccepted;
       this.writes.authors.identified(claim, isAccepted ? this.#users?.[0] : undefined);
@@ -384,6 +396,11 @@ export class ServerLink implements CoreRole {
 
   /** True when the message needs no other handling. */
   take(server: Peer, message: Message): boolean {
+    // Neither the data nor the permissions of another account may reach the storage.
+    if (this.#isMistaken && !ABOUT_THE_LINK.has(message.kind)) {
+      if (message.kind === "access" || message.kind === "levels") this.#heard++;
+      return true;
+    }
     if ("group" in message)
       this.writes.heard(message.group, message.kind === "events", (message as Partial<Vector>).vector);
     // At the level `none`, nothing else shows that the server has the epoch of a re-created group.
@@ -477,6 +494,7 @@ export class ServerLink implements CoreRole {
       record.isSole = isSole;
       this.outbox.changed();
     }
+    if (reply.accepted > 0 && !this.#admitLogin(server, reply)) return;
     this.credentials.onReply(reply);
     if (this.credentials.isAccepted && reply.serial >= this.#renewedSerial) this.#onAccepted(server, reply);
     if (reply.accepted > 0) this.retention.loggedIn(server);
@@ -484,12 +502,36 @@ export class ServerLink implements CoreRole {
       if (this.credentials.isRejected && this.credentials.status === "refused") this.writes.authors.refused();
       this.#forgetAnswers(server);
       this.#environment.endProbes();
+      if (this.credentials.isRejected) this.credentials.tellLender();
     } else if (!wasAccepted) {
       this.#compareAt = this.#repeatAt = Number.POSITIVE_INFINITY;
       this.#reselect = undefined;
       this.#fallBehind();
       this.#greeting.release(server);
     }
+  }
+
+  /** Returns false, and ends the login, if it is another account's. */
+  #admitLogin(server: Peer, { serial, accepted }: CredentialReply): boolean {
+    const { credentials, writes } = this;
+    if (credentials.isReplaced(serial)) return true;
+    const wasMistaken = this.#isMistaken;
+    this.#isMistaken =
+      !!this.#users && !writes.authors.admit(this.#users, accepted >= credentials.count, credentials.areLent);
+    if (!this.#isMistaken) {
+      // The answers to the selections may have been dropped.
+      if (wasMistaken) {
+        this.#check = undefined;
+        this.#core.selection.greet(server);
+      }
+      return true;
+    }
+    const message =
+      "the credential belongs to another account than this client; writes wait until its own user signs in. Start a client with another option user for that account";
+    if (!wasMistaken) this.#core.notice("CREDENTIAL_REFUSED", message);
+    credentials.withdraw(serial);
+    this.#forgetAnswers(server);
+    return false;
   }
 
   #onAccepted(server: Peer, { validMs }: CredentialReply): void {

@@ -20,6 +20,13 @@ export interface OwnCredentialsEnvironment {
   wake(): void;
 }
 
+/** A second source of credentials, for when the application's do not count. */
+export interface Lender {
+  /** Returns credentials to present instead of the application's, which are undefined if its function has failed. */
+  substitute(own: readonly string[] | undefined): readonly string[] | undefined;
+  rejected(credentials: readonly string[], areLent: boolean): void;
+}
+
 interface Replaced {
   readonly serial: number;
   readonly credentials: readonly string[];
@@ -40,6 +47,11 @@ const REPLACED_TRIES = 5;
 const REPEATED_TRIES = 2;
 
 export class OwnCredentials {
+  lender: Lender | undefined;
+  /** Whether the newest credentials are the lender's. */
+  areLent = false;
+  /** Credentials of another account, until the server has confirmed that it no longer uses them. */
+  #withdrawn: readonly string[] | undefined;
   readonly #core: CoreEnvironment;
   readonly #environment: OwnCredentialsEnvironment;
   #status: LoginStatus = "offline";
@@ -71,6 +83,10 @@ export class OwnCredentials {
 
   get status(): LoginStatus {
     return this.#status;
+  }
+
+  get count(): number {
+    return this.#credentials.length;
   }
 
   get isFetching(): boolean {
@@ -122,25 +138,63 @@ export class OwnCredentials {
     this.#isFetching = true;
     this.#renewAt = Number.NEGATIVE_INFINITY;
     this.#refetch ??= new Backoff(this.#environment.heartbeatMs, this.#core.now());
-    this.#environment.credentials((credentials) => {
+    this.#environment.credentials((own) => {
       if (serial !== this.#fetches) return;
       this.#isFetching = false;
+      const lent = this.lender?.substitute(own);
+      const credentials = lent ?? own;
       if (credentials === undefined) {
         // The former ones may still be good on a new link.
         if (this.#status !== "pending") return this.#environment.wake();
       } else {
-        this.#credentials = credentials;
-        this.#serial = serial;
+        this.#use(credentials, serial, lent !== undefined);
         if (this.#inherited && credentials.length > 0) {
           this.#replaced.add(this.#inherited);
           this.#inherited = undefined;
         }
-        this.#environment.fetched(credentials);
+        if (own !== undefined) this.#environment.fetched(own);
       }
       this.present();
       this.#environment.wake();
     });
     return serial;
+  }
+
+  #use(credentials: readonly string[], serial: number, areLent: boolean): void {
+    this.#credentials = credentials;
+    this.#serial = serial;
+    this.areLent = areLent;
+    this.#withdrawn = undefined;
+  }
+
+  /** Presents the lender's credentials, unless others count or still may. */
+  borrow(credentials: readonly string[]): void {
+    if (!this.isSettled || this.#status === "accepted") return;
+    this.#use(credentials, ++this.#fetches, true);
+    // If the server has ended the link, they are presented on the next one.
+    this.#renewAt = Number.POSITIVE_INFINITY;
+    this.present();
+    this.#environment.wake();
+  }
+
+  /** The server has accepted credentials of another account. Presenting none ends that login, and the reply is a refusal. */
+  withdraw(serial: number): void {
+    this.#setStatus("refused");
+    if (serial !== this.#serial || this.#isFetching) return;
+    const credentials = this.#credentials;
+    this.#use([], ++this.#fetches, this.areLent);
+    this.#withdrawn = credentials;
+    this.present();
+  }
+
+  /** Whether credentials are presented only to learn the user of earlier writes. */
+  isReplaced(serial: number): boolean {
+    return [...this.#replaced].some((each) => each.serial === serial);
+  }
+
+  /** Call when the reply that has made `isRejected` true has been handled. */
+  tellLender(): void {
+    this.lender?.rejected(this.#withdrawn ?? this.#credentials, this.areLent);
   }
 
   /** The newest credentials are about to be replaced. Calls back once the server has answered them. */

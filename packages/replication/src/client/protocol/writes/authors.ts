@@ -31,12 +31,48 @@ export class Authors {
   #ambiguous: string | undefined;
   /** The claims that tabs have received as the {@link owner}, with their present names. That of a refused one is empty. */
   readonly #told = new Map<string, string>();
+  /** The opaque claims under which earlier runs have written. Their credentials may never return. */
+  readonly #orphans: Set<string>;
 
   /** @param groups lists those that may hold unconfirmed writes or deletions */
   constructor(outbox: Outbox, groups: () => readonly Group[]) {
     this.#outbox = outbox;
     this.#groups = groups;
     for (const [claim, user] of outbox.record.assumed?.splice(0) ?? []) this.#rename(claim, user);
+    const { record } = outbox;
+    const labels = Object.values(record.groups).flatMap(({ author, deleter, authors = [] }) => [
+      author,
+      deleter,
+      ...authors.map((label) => label[2]),
+    ]);
+    this.#orphans = new Set([record.pending, ...labels].filter((name): name is string => isOpaque(name)));
+    // Release 0.3.0 has stored only the last login.
+    const name = nameIn(record.claim);
+    if (name !== undefined && record.user !== undefined) record.accounts ??= { [name]: [record.user] };
+  }
+
+  /**
+   * Whether this client may work under a login that the server has accepted. The first one binds the option `user` to its account.
+   * `isWhole`: no credential was refused, so the first user is that of the first credential. `isLent`: they are another tab's.
+   */
+  admit(users: readonly string[], isWhole: boolean, isLent: boolean): boolean {
+    const { record } = this.#outbox;
+    const name = nameIn(this.#claim);
+    const known = name === undefined ? undefined : record.accounts?.[name];
+    const [account = isLent && record.pending === undefined ? record.user : undefined] = known ?? [];
+    if (account !== undefined && !users.includes(account)) return users.every((user) => known?.includes(user));
+    const all = account === undefined ? users : [...new Set([account, ...users])];
+    if (name !== undefined && (known || isWhole) && all.join() !== known?.join()) {
+      record.accounts = { ...record.accounts, [name]: all };
+      this.#outbox.changed();
+    }
+    return true;
+  }
+
+  /** Whether another tab's credential names the present user, or `admit` can tell whether it does. */
+  mayBorrow(claim: string | undefined): boolean {
+    if (isSame(claim, this.#claim)) return true;
+    return this.#outbox.record.pending === undefined && !(nameIn(claim) && nameIn(this.#claim));
   }
 
   get expectsLogin(): boolean {
@@ -104,6 +140,11 @@ export class Authors {
     if (this.hasUnknownClaim) this.#setPending(claim, isFirst);
   }
 
+  /** The credential of an earlier run's claim is at hand, so its writes wait for `identified`. */
+  expectUserOf(claim: string): void {
+    this.#orphans.delete(claim);
+  }
+
   /** A server has named the user of a claim. If it has refused the credential, the writes pass to the latest one. */
   identified(claim: string, user: string | undefined = this.#claim): void {
     if (user !== undefined) this.#rename(claim, user);
@@ -145,6 +186,10 @@ export class Authors {
     const claim = (record.claim = isSame(this.#claim, this.#ambiguous) ? undefined : this.#claim);
     record.expires = expires && claim?.[0] === CHANGING;
     if (record.user !== undefined) for (const name of [claim, GUEST]) this.#rename(name, record.user);
+    const only = record.isShared ? undefined : (former ?? record.user);
+    if (only !== undefined) for (const orphan of this.#orphans) this.#rename(orphan, only);
+    this.#orphans.clear();
+    if (hasChanged) record.isShared = true;
     if (hasChanged) this.#outbox.changedVitally();
     else if (before !== [record.user, undefined, record.claim].join()) this.#outbox.changed();
     // A server that names no users cannot tell whose a claim was.
@@ -260,6 +305,11 @@ export class Authors {
 
 function isOpaque(claim: string | undefined): boolean {
   return claim?.[0] === CHANGING || claim?.[0] === CONSTANT;
+}
+
+/** The hash of the option `user`. */
+function nameIn(claim: string | undefined): string | undefined {
+  return claim?.includes("=") ? claim.split("=")[0] : undefined;
 }
 
 /** Compares the option `user` if both claims have it, and otherwise the credential. */

@@ -32,6 +32,10 @@ export interface OutboxRecord {
   expires?: boolean;
   /** Claims that pass to a user at the next start, because their credentials can then no longer be presented. */
   assumed?: [claim: string, user: string][];
+  /** Whether logins of more than one user have been accepted. */
+  isShared?: true;
+  /** By the hash of the option `user`: its account, and then the users of the other credentials of its last login. */
+  accounts?: Record<string, readonly string[]>;
   /** See `RebaseRequest.guest`. */
   guest?: string;
   /** When the last review of closed groups ended, and the last key that the present one has finished. See `ClosedGroups`. */
