@@ -20,6 +20,7 @@ declare global {
   var show: (props: Props) => string;
   var erase: () => Promise<void>;
   var clients: BaseNode[];
+  var closings: number;
   var effects: number;
   var failures: unknown[];
 }
@@ -28,6 +29,7 @@ const tasks = defineTable({ name: "tasks", key: "id", schema: unchecked<{ id: st
 const notes = lwwMap<string>();
 globalThis.clients = [];
 globalThis.failures = [];
+globalThis.closings = 0;
 globalThis.effects = 0;
 
 async function start(user: string): Promise<BaseNode> {
@@ -38,7 +40,7 @@ async function start(user: string): Promise<BaseNode> {
 
 function App({ user, note = "first" }: Props): ReactNode {
   useEffect(() => void effects++, []);
-  const node = useClient(() => (user === undefined ? undefined : start(user)), [user]);
+  const node = useClient(() => (user === undefined ? undefined : start(user)), [user], { onClose: () => closings++ });
   const table = useTable(node, tasks);
   const replica = useGroup(node, ["notes", note], lwwMap<string>());
   return table && replica ? createElement(Content, { table, replica }) : "closed";

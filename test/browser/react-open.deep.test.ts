@@ -41,6 +41,7 @@ describeInEngines("useClient, useTable and useGroup", "full", (engine) => {
 
     await page.evaluate("erase()");
     await shows("closed");
+    expect(await page.evaluate("closings")).toBe(1);
     await show({});
     await expect.poll(held).toBe(0);
     await show({ user: "ann" });

@@ -100,3 +100,17 @@ function afterMessage(then: () => void): void {
 export function backoffMs(retries: number, firstMs: number, maxMs: number, random: number = Math.random()): number {
   return Math.min(maxMs, firstMs * 2 ** Math.min(retries, 32)) * (0.5 + random / 2);
 }
+
+/** Resolves early on abort. */
+export function pause(ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => {
+      stop();
+      resolve();
+    }, ms);
+    const stop = onAbort(signal, () => {
+      clearTimeout(timer);
+      resolve();
+    });
+  });
+}

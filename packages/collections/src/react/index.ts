@@ -15,7 +15,7 @@ import {
 import { useCallback, useEffect, useMemo, useRef, useSyncExternalStore } from "react";
 import type { Query } from "../table/query.ts";
 
-export { useClient, useGroup, useTable } from "./open.ts";
+export { type ForbiddenOptions, type UseClientOptions, useClient, useGroup, useTable } from "./open.ts";
 export { type DocumentProvider, useProvider } from "./provider.ts";
 
 /** The part of a table that `useRow` needs. */

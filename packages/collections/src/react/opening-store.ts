@@ -10,6 +10,8 @@ export interface Opener<Handle> {
   readonly closing?: Set<Promise<void>>;
   /** Reports that something else has closed the handle. */
   watchClose?(handle: Handle, fn: () => void): unknown;
+  /** Called after that, while the store has its subscriber. */
+  readonly onClose?: (() => void) | undefined;
 }
 
 type Outcome<Handle> = { readonly handle: Handle } | { readonly error: unknown } | undefined;
@@ -59,7 +61,11 @@ async function open<Handle>(
   try {
     const handle = await opener.open(signal);
     if (handle === undefined) return undefined;
-    opener.watchClose?.(handle, () => publish(undefined));
+    opener.watchClose?.(handle, () => {
+      publish(undefined);
+      // The handle is still closing, and an exception must not interrupt that.
+      if (opener.onClose && !signal.aborted) queueMicrotask(opener.onClose);
+    });
     publish({ handle });
     return handle;
   } catch (error) {

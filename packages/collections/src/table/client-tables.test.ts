@@ -1,7 +1,9 @@
+import { setTimeout } from "node:timers/promises";
 import { rowMap } from "@coppice/crdt";
 import { type Level, createMemoryNetwork, createNode } from "@coppice/replication";
 import { expect, test } from "vitest";
 import { defineTable, importRows, openTable, transact, unchecked } from "../index.ts";
+import { whenPermitted } from "../react/when-permitted.ts";
 
 const tasks = defineTable({ name: "tasks", key: "id", schema: unchecked<{ id: string }>() });
 
@@ -63,3 +65,56 @@ test("a client divides bulk writes by size, and a transaction above the limit ch
   await importRows(here, new Blob([lines.join("\n")]), { format: "jsonl" });
   await expect.poll(() => there.size).toBe(100);
 });
+
+test("a load into a table that was not downloaded deletes no unseen row, and isCompared shows that case", async () => {
+  const network = createMemoryNetwork();
+  const access = { identify: (id: string) => ({ id, rules: { write: [["tasks"]] } }) };
+  await using server = await createNode({ types: [tasks.type], clients: network.transport("server"), access });
+  await using client = await createNode({ transport: network.transport("client"), credential: "ann" });
+  const [there, here] = [await openTable(server, tasks), await openTable(client, tasks)];
+  await there.put({ id: "earlier" });
+  await here.replaceAll([{ id: "sample" }]);
+  expect(here.isCompared).toBe(false);
+  await client.connect("memory:/server");
+  await expect.poll(() => [here.isCompared, ...there.rows()]).toEqual([true, { id: "earlier" }, { id: "sample" }]);
+});
+
+test(
+  "a table opens after a grant: by itself for a hook, and although the credential is slow",
+  { tags: "deep" },
+  async () => {
+    let [level, delayMs]: [Level, number] = ["write", 0];
+    const network = createMemoryNetwork();
+    await using server = await createNode({
+      types: [tasks.type],
+      clients: network.transport("server"),
+      access: { identify: (id) => ({ id }), decide: (_user, groups) => groups.map(() => level) },
+    });
+    const grant = (next: Level): void => {
+      level = next;
+      server.recheckAccess();
+    };
+    await (await openTable(server, tasks)).put({ id: "a" });
+    await using client = await createNode({
+      transport: network.transport("client"),
+      credential: () => setTimeout(delayMs, "ann"),
+    });
+    grant("none");
+    const peer = await client.connect("memory:/server");
+    const table = await whenPermitted(
+      () => openTable(client, tasks),
+      () => grant("read"),
+      new AbortController().signal,
+    );
+    await expect.poll(() => table.has("a")).toBe(true);
+    grant("none");
+    await expect.poll(() => table.access).toBe("none");
+    table.close();
+    await client.disconnect(peer);
+    grant("read");
+    delayMs = 2500;
+    client.renewCredential();
+    await client.connect("memory:/server");
+    expect((await openTable(client, tasks)).access).toBe("read");
+  },
+);

@@ -156,6 +156,10 @@ export class OpenTable {
     return this.#untilClosed(this.#store.onlyGroup("onAccess").replica.onAccess(fn));
   }
 
+  get isCompared(): boolean {
+    return this.#store.onlyGroup("isCompared").replica.status.isCompared;
+  }
+
   get presence(): Presence {
     const { replica } = this.#store.onlyGroup("presence");
     return (this.#presence ??= sharedPresence(replica, (stop) => this.#untilClosed(stop)));

@@ -28,6 +28,8 @@ const NOBODY = "-";
 
 /** How long `open` waits for the server's answer before it goes on with what is known here. */
 const ANSWER_MS = 2000;
+/** How much longer it waits for a slow function `credential`, before it refuses a group that was forbidden last time. */
+const LOGIN_MS = 10_000;
 
 type Named = Pick<Group, "id" | "key">;
 
@@ -133,6 +135,9 @@ class ClientRole extends LocalRole {
     };
     const begin = (done: () => void): (() => void) => driver.subscriptions.ticks.add(() => isDecided() && done());
     if (!isDecided()) await waitFor({ environment: driver, timeoutMs: ANSWER_MS, signal, begin });
+    // The server cannot have corrected the stored level before it has the credential.
+    if (needed === "read" && credentials.isFetching && credentials.status === "pending" && !isDecided())
+      await waitFor({ environment: driver, timeoutMs: LOGIN_MS, signal, begin });
     driver.core.levels.check({ id, key }, needed);
   }
 
