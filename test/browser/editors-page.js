@@ -20,7 +20,8 @@ Object.assign(globalThis, { node, notices, saveState: saveState(node) });
 
 const id = ["notes", editor];
 const main = document.body.appendChild(document.createElement("main"));
-const props = { node, id, user: { name, color: "#0e7490" } };
+const create = name === "Ann";
+const props = { node, id, create, user: { name, color: "#0e7490" } };
 const show = (component, more) =>
   createRoot(main).render(createElement(StrictMode, null, createElement(component, { ...props, ...more })));
 const RECIPES = {
@@ -29,6 +30,6 @@ const RECIPES = {
   codemirror: () => import("recipe:codemirror.js"),
   quill: () => import("recipe:quill.js"),
 };
-if (editor === "automerge") await (await import("recipe:automerge.js")).open(main, node, id);
+if (editor === "automerge") await (await import("recipe:automerge.js")).open(main, node, id, create);
 else if (editor === "lexical") show((await import("recipe:lexical.jsx")).Document);
 else show((await import("recipe:document.jsx")).Document, { recipe: await RECIPES[editor]() });

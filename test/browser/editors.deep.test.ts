@@ -118,7 +118,7 @@ describe.skipIf(executable === undefined)(title, { timeout: 600_000 }, () => {
     server.recheckAccess({ user });
   }
 
-  /** Two users create the document at the same time, and write at its ends. */
+  /** Ann creates the document while Bob opens it, and they write at its ends. */
   async function meet(editor: string): Promise<[Page, Page]> {
     const pages = await Promise.all([visit(await device(), editor, "Ann"), visit(await device(), editor, "Bob")]);
     const [ann, bob] = pages;

@@ -38,7 +38,7 @@ export { recount } from "./kernel/rules.ts";
 export { noteLoad } from "./loads/load-note.ts";
 export { hasRepeatedLoads, removeRepeatedLoads } from "./loads/repeated-loads.ts";
 export { revertLoads } from "./loads/revert-loads.ts";
-export { requiredVersion, stampName, tooOld } from "./documents/versions.ts";
+export { filledStamps, requiredVersion, stampName, tooOld } from "./documents/versions.ts";
 export { writeNoOp } from "./rebase/no-op.ts";
 export { rebaserOf } from "./rebase/rebaser.ts";
 export { retime } from "./rebase/times.ts";

@@ -2,6 +2,7 @@
 import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
+import { asProvisional } from "./client/rebase/provisional-engine.ts";
 import { NO_EVENT, type Part } from "./client/rebase/write-note.ts";
 import { isActorOf } from "./core/node-name.ts";
 import { type ListDemand, knowBelowInTime, listDemand } from "./keys/timed-listing.ts";
@@ -46,6 +47,13 @@ export function lastUserOf(node: BaseNode): string | undefined {
 /** Whether a replica's node is a client whose server has not said yet what the group holds. */
 export function awaitsServer(replica: Replica<unknown, unknown>): boolean {
   return (Replica.host(replica).environment as Role).driver.isClient && !replica.status.isCompared;
+}
+
+/** Call right after writing initial content to a document that may exist on the server; see `blind-documents.ts`. */
+export function markBlind(replica: Replica<unknown, unknown>): void {
+  const engine = asProvisional(Replica.host(replica).engine());
+  engine?.settleType();
+  if (engine?.isJudged && engine.issued) engine.noted(engine.issued, { isBlind: true });
 }
 
 /** Whether a replica's node writes under an actor. */

@@ -57,6 +57,7 @@ const INTERNAL = new Set([
   "keyCollector",
   "rebaserOf",
   "recount",
+  "filledStamps",
   "requiredVersion",
   "retime",
   "removeRepeatedLoads",

@@ -27,3 +27,19 @@ export function requiredVersion(names: Iterable<string>): number {
 export function tooOld(required: number, version: number): string {
   return `a newer editor wrote this document and requires version ${required} or later for writes: this is version ${version}; update the application`;
 }
+
+/** The part of a `Y.Doc` that holds its stamps. Yjs is optional, so this module does not import it. */
+interface Roots {
+  readonly share: ReadonlyMap<string, { readonly _map: ReadonlyMap<string, { readonly deleted: boolean }> }>;
+}
+
+/**
+ * The names of the version stamps that count. Yjs cannot delete a root, so a stamp ends when its map is cleared.
+ *
+ * @internal For the other packages of this project.
+ */
+export function filledStamps(doc: Roots): string[] {
+  const isFilled = (name: string): boolean =>
+    [...(doc.share.get(name)?._map.values() ?? [])].some(({ deleted }) => !deleted);
+  return [...doc.share.keys()].filter((name) => requiredVersion([name]) > 1 && isFilled(name));
+}

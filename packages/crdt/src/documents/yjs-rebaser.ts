@@ -3,6 +3,7 @@ import * as Y from "yjs";
 import { Writer } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import type { Rebaser } from "../rebase/rebaser.ts";
+import { clashes } from "./yjs-clash.ts";
 import { divideUpdate } from "./yjs-divide.ts";
 import { type YjsState, applyUpdates } from "./yjs-state.ts";
 import { encodeYjsState, readUpdates } from "./yjs-update.ts";
@@ -32,6 +33,7 @@ export const yjsRebaser: Rebaser<YjsState> = {
       structs.length === 0 && [...ds.clients].every(([client, ranges]) => covers(deleted.get(client) ?? [], ranges));
     return isKnown ? undefined : deltaOf(update);
   },
+  clashes: (state, former) => clashes(state.replicated, former.replicated),
   divide: (_state, delta, bytesMax, lost) =>
     readUpdates(delta).flatMap((update) => divideUpdate(update, bytesMax - LENGTH_BYTES, lost).map(deltaOf)),
   adds: (delta, _at, values) =>

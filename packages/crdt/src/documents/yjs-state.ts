@@ -3,7 +3,7 @@ import * as Y from "yjs";
 import { malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import type { DocumentWatcher, Transaction } from "../type.ts";
-import { requiredVersion, tooOld } from "./versions.ts";
+import { filledStamps, requiredVersion, tooOld } from "./versions.ts";
 import { keepAsSent } from "./yjs-content.ts";
 import { refuseForeignRoots, refuseForeignTransaction } from "./yjs-copies.ts";
 import { ReplicatedCopy } from "./yjs-replicated-copy.ts";
@@ -125,12 +125,12 @@ export class YjsState {
 
   /** Whether it holds edits of an editor that is too old. Later edits build on them, so these are held too. */
   get isOutdated(): boolean {
-    return this.#hasOutdatedEdits && requiredVersion(this.doc.share.keys()) > this.version;
+    return this.#hasOutdatedEdits && requiredVersion(filledStamps(this.doc)) > this.version;
   }
 
   /** Bindings of editors give their transactions an origin. Yjs gives none to those in which it tidies up. */
   #isOfOldEditor({ origin, local }: Y.Transaction): boolean {
-    if (!local || origin === null || origin === REMOTE || requiredVersion(this.doc.share.keys()) <= this.version)
+    if (!local || origin === null || origin === REMOTE || requiredVersion(filledStamps(this.doc)) <= this.version)
       return false;
     return this.transaction === undefined || !isOpen(this.transaction);
   }
@@ -140,7 +140,7 @@ export class YjsState {
   }
 
   get #tooOld(): string {
-    return tooOld(requiredVersion(this.doc.share.keys()), this.version);
+    return tooOld(requiredVersion(filledStamps(this.doc)), this.version);
   }
 
   #beforeChange(change: Y.Transaction): void {

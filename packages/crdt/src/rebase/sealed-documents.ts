@@ -42,6 +42,7 @@ export function sealedMembers<Sealed>(this: Rebaser<unknown>, boxing: Boxing<Sea
       within.delta.raw(placeholders.get(part) as Uint8Array);
       writer.emit(transaction);
     },
+    clashes: (state, former) => this.clashes?.(openedOf(state).state, openedOf(former).state) === true,
     hold: (live, state) => this.hold?.(openedOf(live).state, openedOf(state).state) === true,
     isHolding: (state) => this.isHolding?.(openedOf(state).state) === true,
     keepDocument(state, former, touched) {

@@ -87,6 +87,36 @@ it.for([true, false])(
   },
 );
 
+it.for(["author", "visitor"])(
+  "offline edits of initial content are set aside if the %s has replaced its text",
+  async (who) => {
+    const network = createMemoryNetwork();
+    const access = { identify: (id: string) => ({ id, rules: { write: ["essay"] } }) };
+    await using server = await createNode({ types: [type], clients: network.transport("server"), access });
+    const transport = network.transport("bob");
+    await using client = await createClient({
+      types: [type],
+      storage: memoryStorage(),
+      transport,
+      credential: "bob",
+      onNotice() {},
+    });
+    const replica = await client.open("essay", type);
+    const opened = new AutomergeHandle(replica, { initialContent, create: false });
+    expect([opened.isAvailable, opened.isWritable, opened.doc()]).toEqual([false, false, {}]);
+    expect(() => opened.change(initialContent)).toThrow("no copy");
+    const author = new AutomergeHandle(await server.open("essay", type), { initialContent });
+    const visitor = new AutomergeHandle(replica, { initialContent, create: who === "author" || undefined });
+    const shown = follow(visitor);
+    for (const [name, handle] of Object.entries({ author, visitor }))
+      handle.change((draft) => (name === who ? (draft.text = name) : A.splice(draft, ["text"], 5, 0, name)));
+    const [theirs, ours] = [author.doc().text, visitor.doc().text];
+    await client.connect("memory:/server");
+    await expect.poll(async () => (await client.readSuperseded("essay", 1))?.value).toMatchObject({ text: ours });
+    await expect.poll(() => [shown(), author.doc().text, opened.isWritable]).toEqual([theirs, theirs, true]);
+  },
+);
+
 it("two versions with different initial content keep each other's edits", async () => {
   type Nested = { text: string; part: { text: string; tags: string[] } };
   const network = createMemoryNetwork();

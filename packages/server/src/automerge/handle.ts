@@ -2,14 +2,19 @@
 import * as A from "@automerge/automerge";
 import { CrdtError, requiredVersion, stampName, tooOld } from "@coppice/crdt";
 import type { AutomergeMutator, AutomergeView } from "@coppice/crdt/automerge";
-import type { Replica } from "@coppice/replication";
-import { awaitsServer, checkFunction, isOwnActor, noticeAbout } from "@coppice/replication/internal";
+import { type Replica, ReplicationError } from "@coppice/replication";
+import { awaitsServer, checkFunction, isOwnActor, markBlind, noticeAbout } from "@coppice/replication/internal";
 import { type OptionNames, checkNames } from "@coppice/storage/basics";
 import { type DocumentVersionOptions, checkVersions } from "../schema-version.ts";
 import { conflictingKeys, hiddenKeys, initialChanges } from "./initial-changes.ts";
 
 /** Options of {@link AutomergeHandle}. */
 export interface AutomergeHandleOptions<T> extends DocumentVersionOptions {
+  /**
+   * `true` stores the initial content at once, also offline. `false` only opens the document: `initialContent` is not used, and
+   * the handle is not writable until the device has a copy or the server's answer. Default: an empty document counts as new.
+   */
+  readonly create?: boolean | undefined;
   /**
    * Writes the content of a new document, if the replica is empty and writable. If it writes the same on every device, the
    * content appears once, however many devices create the document.
@@ -34,6 +39,7 @@ interface Step<T> {
 }
 
 const OPTIONS: OptionNames<AutomergeHandleOptions<unknown>> = {
+  create: true,
   initialContent: true,
   version: true,
   writableFrom: true,
@@ -43,6 +49,7 @@ const OPTIONS: OptionNames<AutomergeHandleOptions<unknown>> = {
 export class AutomergeHandle<T> {
   readonly #replica: Replica<unknown, AutomergeMutator<T>, AutomergeView<T>>;
   readonly #versions: Required<DocumentVersionOptions>;
+  readonly #onlyOpens: boolean;
   readonly #stops = new Map<Listener<T>, () => void>();
   readonly #reports = new Set<() => void>();
   /** The initial content while only this handle shows it. In an existing document, it could hide the text. */
@@ -56,14 +63,17 @@ export class AutomergeHandle<T> {
     checkNames("AutomergeHandle", options, OPTIONS);
     this.#replica = replica;
     this.#versions = checkVersions(options);
-    const { initialContent } = options;
+    if (typeof (options.create ?? false) !== "boolean") throw new TypeError("the option create must be true or false");
+    const { initialContent, create } = options;
+    this.#onlyOpens = create === false;
     if (initialContent === undefined) return;
     checkFunction(initialContent, "initialContent");
     this.#reportEarlierEdits();
-    if (replica.access === "read" || Object.keys(this.doc()).length > 0) return;
+    if (this.#onlyOpens || replica.access === "read" || Object.keys(this.doc()).length > 0) return;
     const changes = initialChanges(initialContent);
-    if (awaitsServer(replica)) [this.#provisional] = A.applyChanges(A.init<T>(), changes);
+    if (awaitsServer(replica) && !create) [this.#provisional] = A.applyChanges(A.init<T>(), changes);
     else void replica.mutate((document) => this.#begin(document, changes));
+    if (awaitsServer(replica) && create) markBlind(replica);
   }
 
   /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */
@@ -71,10 +81,20 @@ export class AutomergeHandle<T> {
     return "AutomergeHandle";
   }
 
-  /** Whether the user may write, and no newer version has locked this one out. */
+  /** False with `create: false`, while this device has no copy and the server has not answered. */
+  get isAvailable(): boolean {
+    return !this.#onlyOpens || A.getHeads(this.doc()).length > 0 || !awaitsServer(this.#replica);
+  }
+
+  /** Whether the document is available, the user may write, and no newer version has locked this one out. */
   get isWritable(): boolean {
     const { access } = this.#replica;
-    return access !== "none" && access !== "read" && requiredVersion(Object.keys(this.doc())) <= this.#versions.version;
+    return (
+      access !== "none" &&
+      access !== "read" &&
+      this.isAvailable &&
+      requiredVersion(Object.keys(this.doc())) <= this.#versions.version
+    );
   }
 
   /** Returns the current document. Throws as `Replica.read` does. */
@@ -84,15 +104,22 @@ export class AutomergeHandle<T> {
     return this.#provisional ?? current;
   }
 
-  /** Changes the document, and calls the listeners before it returns. Throws `UNSUPPORTED_VERSION`, and as `Replica.mutate` does. */
+  /** Changes the document, and calls the listeners before it returns. Throws `UNSUPPORTED_VERSION`, `NOT_REPLICATED`, and as `Replica.mutate` does. */
   change(change: (draft: T) => void): void {
     const [required, { version }] = [requiredVersion(Object.keys(this.doc())), this.#versions];
     if (required > version) throw new CrdtError("UNSUPPORTED_VERSION", tooOld(required, version));
+    if (!this.isAvailable)
+      throw new ReplicationError(
+        "NOT_REPLICATED",
+        "this device has no copy of the document; wait until handle.isWritable",
+      );
+    const isBlind = this.#provisional !== undefined;
     void this.#replica.mutate((document) => {
       if (this.#provisional !== undefined) this.#begin(document, A.getAllChanges(this.#provisional));
       const before = document.doc;
       if (document.change(change) !== before) this.#stamp(document);
     });
+    if (isBlind) markBlind(this.#replica);
     for (const report of this.#reports) report();
   }
 
@@ -101,15 +128,14 @@ export class AutomergeHandle<T> {
     checkFunction(listener, "on");
     if (this.#stops.has(listener)) return;
     let heads = A.getHeads(this.doc());
-    let provisional = this.#provisional;
+    let shown = this.doc();
     const report = (): void => {
       const doc = this.doc();
       const former = heads;
       heads = A.getHeads(doc);
       if (heads.join() === former.join()) return;
-      const steps =
-        provisional === undefined || A.hasHeads(doc, former) ? this.#steps(former, doc) : replacement(provisional, doc);
-      provisional = undefined;
+      const steps = A.hasHeads(doc, former) ? this.#steps(former, doc) : replacement(A.view(shown, former), doc);
+      shown = doc;
       for (const { before, after, patches } of steps)
         listener({ handle: this, doc: after, patches, patchInfo: { before, after, source: "change" } });
     };

@@ -1,20 +1,21 @@
 // Keeps one document of an application and one group in step, from a provider's `connect` to its `disconnect`.
 import { type AnyCrdtType, tooOld } from "@coppice/crdt";
 import { type BaseNode, ReplicationError } from "@coppice/replication";
-import { internalsOf, lastUserOf, subdocumentId } from "@coppice/replication/internal";
+import { internalsOf, lastUserOf, markBlind, subdocumentId } from "@coppice/replication/internal";
 import { type GroupId, formatGroupId } from "@coppice/storage";
-import { backoffMs, onAbort } from "@coppice/storage/basics";
+import { backoffMs, onAbort, pause } from "@coppice/storage/basics";
 import * as Y from "yjs";
 import type { YjsReplica } from "./awareness.ts";
 import { Mirror, type MirrorEnvironment } from "./mirror.ts";
 import { originOf, recordOrigin } from "./subdocuments.ts";
-import { difference, initialUpdate, isEmpty, wouldChange } from "./updates.ts";
+import { blankUpdate, difference, initialUpdate, isEmpty, wouldChange } from "./updates.ts";
 
 /**
  * What happens to edits. Only `write` saves them. `loading`: the stored copy has not been read yet. `read`, `none`: the
  * user's access level. `outdated`: a newer version has locked this one out. `closed`: the provider is not connected.
+ * `unavailable`, only with `create: false`: this device has no copy, and the server does not answer.
  */
-export type ProviderMode = "loading" | "write" | "read" | "none" | "outdated" | "closed";
+export type ProviderMode = "loading" | "write" | "read" | "none" | "outdated" | "closed" | "unavailable";
 
 /** What is known of a document from one link to the next. */
 export interface DocumentPast {
@@ -28,6 +29,8 @@ export interface DocumentPast {
   held?: ReadonlyMap<number, number>;
   /** The client id of initial content that only the application's document has so far. */
   provisional?: number | undefined;
+  /** Whether it has initial content that the replica has not got yet. */
+  hasTemplate?: boolean;
   /** Whether it has content that must not reach the group any more. */
   isReplaced?: boolean;
   /** The mode in which a notice has reported its unsaved edits. */
@@ -43,6 +46,8 @@ export interface DocumentLinkEnvironment extends MirrorEnvironment {
   readonly type: AnyCrdtType;
   readonly past: DocumentPast;
   readonly initialContent: ((doc: Y.Doc) => void) | undefined;
+  /** The option of the provider; undefined for a subdocument. */
+  readonly create: boolean | undefined;
   /** Whether a writer has created the document here, so that no peer needs to be asked for it. */
   readonly isNew: boolean;
   /** Whether the user is known to have write access before the group is open, as for the subdocuments of a writable root. */
@@ -57,6 +62,8 @@ export interface DocumentLinkEnvironment extends MirrorEnvironment {
 
 const RETRY_FIRST_MS = 500;
 const RETRY_MAX_MS = 8000;
+/** A server that has not even sent the access level after this time counts as unreachable. Its link may stay up for a minute. */
+const SILENCE_MS = 3000;
 
 export class DocumentLink {
   mode: ProviderMode = "loading";
@@ -77,6 +84,10 @@ export class DocumentLink {
   #comparison: AbortController | undefined;
   /** Whether the replica has what peers could give it: it was compared, or there are none. */
   #isCurrent = false;
+  /** Whether the wait for the server's copy has ended, with or without one. */
+  #hasWaited = false;
+  /** Whether the server has said what the group holds. */
+  #isKnown = false;
   /** Whether the application's document may have changes that the replica lacks. */
   #isAhead = true;
   /** The state at `stop`, if that came before the group was open. */
@@ -126,9 +137,12 @@ export class DocumentLink {
     this.#opened?.close();
   }
 
-  /** Whether the document shows the stored content. */
+  /** Whether the document shows the stored content. A client that has none waits for its server. */
   get isLoaded(): boolean {
-    return this.replica !== undefined && this.mode !== "loading" && (!this.#isEarly || this.#isCurrent);
+    if (this.replica === undefined || this.mode === "loading") return false;
+    if (this.#isEarly) return this.#isCurrent;
+    const { node, doc } = this.#environment;
+    return this.#hasWaited || node.login === undefined || !isEmpty(doc);
   }
 
   /** The epoch in which the group was created; undefined until it is open. */
@@ -154,7 +168,11 @@ export class DocumentLink {
   }
 
   #push(mirror: Mirror, update: Uint8Array): void {
+    const { past } = this.#environment;
+    const isBlind = past.hasTemplate === true && !this.isSynced && isEmpty(mirror.live);
+    past.hasTemplate = false;
     mirror.push(update);
+    if (isBlind && this.#opened !== undefined) markBlind(this.#opened);
     this.#recordOrigin();
   }
 
@@ -204,8 +222,8 @@ export class DocumentLink {
       this.id = subdocumentId(id, doc.guid, origin);
     }
     const replica = await this.#whenPermitted();
-    if (!this.#isRunning) return this.#storeLast(replica);
     this.#opened = replica;
+    if (!this.#isRunning) return this.#storeLast(replica);
     this.#assumedEpoch = replica.status.epoch;
     const review = (): void => this.#review();
     const compare = (): void => void (this.#opened === replica && this.#compare(replica));
@@ -213,7 +231,18 @@ export class DocumentLink {
     replica.onDelete(review);
     replica.onAccess(review);
     this.#stops.push(node.onLogin(compare));
+    if (node.login !== undefined) this.#limitWait(replica);
     compare();
+  }
+
+  /** A download may take any time, but the access level precedes it. */
+  #limitWait(replica: YjsReplica): void {
+    const timer = setInterval(() => {
+      if (this.#hasWaited || this.#opened !== replica) return clearInterval(timer);
+      this.#hasWaited = replica.access === undefined || this.#environment.node.login !== "accepted";
+      if (this.#hasWaited) this.#review();
+    }, SILENCE_MS);
+    this.#stops.push(() => clearInterval(timer));
   }
 
   /** A server reports new permissions only for open groups, so this has to ask again. */
@@ -275,6 +304,8 @@ export class DocumentLink {
     const { signal } = (this.#comparison = new AbortController());
     this.isSynced = false;
     if (!this.#forwards) this.#isCurrent = false;
+    const { login } = this.#environment.node;
+    this.#hasWaited ||= login === "refused" || login === "expired";
     this.#catchUp(replica, signal).catch((error: unknown) => {
       if (signal.aborted || hasCode(error, "FORBIDDEN")) return;
       this.#end(error);
@@ -287,7 +318,7 @@ export class DocumentLink {
     // The node has a notice for a group that no server replicates, and stores its edits.
     await replica.synced({ signal }).catch(unless("NOT_REPLICATED", "FORBIDDEN"));
     if (signal.aborted) return;
-    this.#isCurrent = true;
+    this.#isCurrent = this.#hasWaited = true;
     this.isSynced = node.login === undefined;
     this.#review();
     // `synced` is content with a comparison on an earlier connection.
@@ -306,6 +337,7 @@ export class DocumentLink {
     if (this.mode === "none" && replica.access !== "none") {
       this.mode = "loading";
       this.#hasLostAccess = true;
+      this.#hasWaited = this.#isKnown = false;
       return this.#compare(replica);
     }
     try {
@@ -371,25 +403,24 @@ export class DocumentLink {
     return [...held].some(([client, clock]) => Y.getState(live.store, client) < clock);
   }
 
-  #modeOf({ access }: YjsReplica, { live, required }: Mirror): ProviderMode {
-    const { doc, version, initialContent } = this.#environment;
+  #modeOf(replica: YjsReplica, { live, required }: Mirror): ProviderMode {
+    const { doc, version, initialContent, create } = this.#environment;
     if (required > version) return "outdated";
-    if (access === "read") return "read";
-    return initialContent !== undefined && !this.#isCurrent && isEmpty(live) && isEmpty(doc) ? "loading" : "write";
+    this.#isKnown ||= this.isSynced || !isEmpty(live) || replica.status.isCompared;
+    if (create === false && !this.#isKnown) return this.#hasWaited ? "unavailable" : "loading";
+    if (replica.access === "read") return "read";
+    const mayBeNew = create === undefined && initialContent !== undefined && isEmpty(live) && isEmpty(doc);
+    return mayBeNew && !this.#hasWaited ? "loading" : "write";
   }
 
   /**
-   * Sends what was held back. Initial content is held until the first edit, or until the server confirms that the group
-   * is empty: it may exist with other content.
+   * Sends what was held back. Without the option `create`, initial content is held until the first edit, or until the server
+   * confirms that the group is empty: it may exist with other content.
    */
   #flush(mirror: Mirror): void {
-    const { doc, past, initialContent } = this.#environment;
+    const { doc, past } = this.#environment;
     const { live } = mirror;
-    if (this.mode === "write" && initialContent !== undefined && isEmpty(live) && isEmpty(doc)) {
-      const { update, client } = initialUpdate(initialContent);
-      past.provisional = client;
-      mirror.show(update);
-    }
+    if (this.mode === "write" && isEmpty(live) && isEmpty(doc)) this.#begin(mirror);
     if (past.provisional !== undefined) {
       if (isEmpty(live) && !this.isSynced) return;
       if (!isEmpty(live) && !live.store.clients.has(past.provisional)) return this.#replace();
@@ -406,6 +437,20 @@ export class DocumentLink {
     past.warnedIn = undefined;
     const update = difference(doc, live);
     if (wouldChange(update, live)) this.#push(mirror, update);
+  }
+
+  /** Gives an empty document its first content. */
+  #begin(mirror: Mirror): void {
+    const { doc, past, initialContent, create } = this.#environment;
+    if (initialContent !== undefined && create !== false) {
+      const { update, client } = initialUpdate(initialContent);
+      past.provisional = create ? undefined : client;
+      past.hasTemplate = this.#isAhead = true;
+      mirror.show(update);
+    }
+    if (!create || !isEmpty(doc)) return;
+    this.#isAhead = true;
+    mirror.show(blankUpdate());
   }
 
   /** A replica holds a reader's edits itself, and sends them only if the same user may write again. */
@@ -454,7 +499,8 @@ export class DocumentLink {
     past.warnedIn = this.mode;
     const { id } = this;
     past.user ??= lastUserOf(node);
-    const reason = this.mode === "outdated" ? tooOld(this.#mirror?.required ?? 0, version) : "the user has no access";
+    const lack = this.mode === "unavailable" ? "this device has no copy of the document" : "the user has no access";
+    const reason = this.mode === "outdated" ? tooOld(this.#mirror?.required ?? 0, version) : lack;
     const message = `${formatGroupId(id)}: edits are not saved, because ${reason}. Make the editor read-only unless provider.mode is "write"`;
     internalsOf(node).notice("EDITS_NOT_SAVED", message, id);
   }
@@ -474,18 +520,4 @@ function unless(...codes: readonly string[]): (error: unknown) => undefined {
     if (!codes.some((code) => hasCode(error, code))) throw error;
     return undefined;
   };
-}
-
-/** Resolves early on abort. */
-function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(() => {
-      stop();
-      resolve();
-    }, ms);
-    const stop = onAbort(signal, () => {
-      clearTimeout(timer);
-      resolve();
-    });
-  });
 }

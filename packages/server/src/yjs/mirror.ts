@@ -1,5 +1,5 @@
 // Copies updates in both directions between an application's document and the document of a replica.
-import { requiredVersion, stampName } from "@coppice/crdt";
+import { filledStamps, requiredVersion, stampName } from "@coppice/crdt";
 import { declareVersion, shareLostKeys } from "@coppice/crdt/yjs";
 import * as Y from "yjs";
 import type { DocumentVersionOptions } from "../schema-version.ts";
@@ -45,7 +45,7 @@ export class Mirror {
 
   /** The lowest version that may write. */
   get required(): number {
-    return requiredVersion(this.live.share.keys());
+    return requiredVersion(filledStamps(this.live));
   }
 
   /** Applies an update to the application's document. */

@@ -1,6 +1,7 @@
 // A server and its users' devices on a memory network, for the tests of editors.
 import * as Y from "yjs";
 import {
+  type AnyCrdtType,
   type BaseNode,
   type GroupId,
   type Level,
@@ -36,12 +37,12 @@ export class Office implements AsyncDisposable {
   readonly #devices = new Map<string, BaseNode>();
   readonly #logins = new Map<string, string>();
 
-  static async start(): Promise<Office> {
+  static async start(...others: readonly AnyCrdtType[]): Promise<Office> {
     const office = new Office();
     const levelOf = (user: string, id: GroupId): Level =>
       formatGroupId(id) === formatGroupId(NOTE) ? (office.levels.get(user) ?? "write") : "none";
     office.server = await createNode({
-      types: [type],
+      types: [type, ...others],
       clients: office.#network.transport("server"),
       access: {
         identify: (id) => ({ id }),

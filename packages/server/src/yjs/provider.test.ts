@@ -285,6 +285,17 @@ it("an older editor writes until a newer one has, and then cannot delete what it
   expect(office.notices).toEqual([expect.stringMatching(/^ann EDITS_NOT_SAVED.*requires version 2/)]);
 });
 
+it("an older editor writes again once the stamp of a withdrawn version is cleared", async () => {
+  await using office = await Office.start();
+  const [older, newer] = [await office.edit("ann"), await office.edit("bob", { version: 2, writableFrom: 2 })];
+  newer.text.insert(0, "new");
+  await modeOf(older).toBe("outdated");
+  await (await office.server.open(NOTE, yjsDoc())).mutate(({ doc }) => doc.getMap("coppice.writableFrom.2").clear());
+  await modeOf(older).toBe("write");
+  older.text.insert(3, " old");
+  await expect.poll(() => office.stored()).toBe("new old");
+});
+
 describe("subdocuments", () => {
   const pageOf = (doc: Y.Doc, name = "home"): Y.Doc | undefined => doc.getMap<Y.Doc>("pages").get(name);
   const addPage = (doc: Y.Doc, text: string): Y.Doc => {
@@ -319,6 +330,60 @@ describe("subdocuments", () => {
     theirs.getText("body").insert(5, "!");
     await bodyOf(ours).toBe("outer!");
   });
+
+  it("are pinned with their root, for as long as the user may read that", { tags: "deep" }, async () => {
+    await using office = await Office.start();
+    office.levels.set("bob", "none");
+    const [ann, bob] = [await office.edit("ann"), await office.device("bob")];
+    const page = addPage(ann.doc, "a");
+    const eventsAt = (node: typeof bob) => node.group([...NOTE, "~subdocument", page.guid])?.events;
+    await (
+      await office.server.open([...NOTE, "private"], yjsDoc())
+    ).mutate(({ doc }) => doc.getText("body").insert(0, "x"));
+    await expect.poll(() => eventsAt(office.server)).toBe(1);
+    await bob.pin(NOTE);
+    await modeOf(await office.edit("bob")).toBe("none");
+    expect(eventsAt(bob)).toBeUndefined();
+    office.grant("bob", "read");
+    await expect.poll(() => eventsAt(bob)).toBe(1);
+    page.getText("body").insert(0, "b");
+    await expect.poll(() => eventsAt(bob)).toBe(2);
+    const root = await office.replica("bob");
+    office.grant("bob", "none");
+    await expect.poll(() => root.access).toBe("none");
+    page.getText("body").insert(0, "c");
+    await expect.poll(() => eventsAt(office.server)).toBe(3);
+    await expect(bob.open([...NOTE, "private"], yjsDoc())).rejects.toMatchObject({ code: "FORBIDDEN" });
+    expect([eventsAt(bob), bob.group([...NOTE, "private"])]).toEqual([2, undefined]);
+  });
+
+  it("have their content at whenLoaded after a move by guid", async () => {
+    await using office = await Office.start();
+    const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+    const { guid } = addPage(ann.doc, "text");
+    await expect.poll(() => pageOf(bob.doc) && office.server.group([...NOTE, "~subdocument", guid])?.events).toBe(1);
+    bob.doc.getMap("pages").delete("home");
+    const moved = bob.doc.getMap<Y.Doc>("pages").set("moved", new Y.Doc({ guid }));
+    await moved.whenLoaded;
+    expect([moved.getText("body").toJSON(), office.notices]).toEqual(["text", []]);
+  });
+
+  it.for([false, true])(
+    "raise a notice if they move to another root without their content (copied: %s)",
+    async (copies) => {
+      const messages: string[] = [];
+      await using node = await createNode({ onNotice: ({ message }) => messages.push(message) });
+      const rootOf = (name: string): Y.Doc => new YjsProvider(node, ["notes", name], new Y.Doc()).doc;
+      const [from, to] = [rootOf("a"), rootOf("b")];
+      const page = addPage(from, "text");
+      const moved = to.getMap<Y.Doc>("pages").set("home", new Y.Doc({ guid: page.guid }));
+      if (copies) Y.applyUpdate(moved, Y.encodeStateAsUpdate(page));
+      from.getMap("pages").delete("home");
+      await moved.whenSynced;
+      expect(messages.filter((message) => message.includes("stays below notes/a"))).toHaveLength(copies ? 0 : 1);
+      await bodyOf(await load(rootOf("b"))).toBe(copies ? "text" : "");
+    },
+  );
 
   it("make an older provider outdated once a newer one has written to them", async () => {
     await using office = await Office.start();

@@ -11,6 +11,7 @@ import { Doc } from "yjs";
 import { type DocumentVersionOptions, checkVersions } from "../schema-version.ts";
 import { Awareness, type YjsReplica } from "./awareness.ts";
 import { DocumentLink, type DocumentPast, type ProviderMode } from "./document-link.ts";
+import { noteMove } from "./moved-subdocuments.ts";
 import { followSubdocuments, guardClientIds, isCreatedHere } from "./subdocuments.ts";
 
 /** Options of {@link YjsProvider}. */
@@ -20,6 +21,11 @@ export interface YjsProviderOptions extends DocumentVersionOptions {
   readonly type?: CrdtType<any, unknown, YjsMutator, YjsView>;
   /** Whether to connect at once. Default true. */
   readonly connect?: boolean;
+  /**
+   * `true` creates the document at once, also offline. `false` only opens it: `initialContent` is not used, and without a copy
+   * or a server the mode is `unavailable`. Default: a document counts as new if neither the device nor a reachable server has it.
+   */
+  readonly create?: boolean | undefined;
   /**
    * Writes the content of a new document into the `Y.Doc` that it is given. If it writes the same on every device, the
    * content appears once, however many devices create the document.
@@ -49,6 +55,7 @@ export interface ProviderEvents {
 const OPTIONS: OptionNames<YjsProviderOptions> = {
   type: true,
   connect: true,
+  create: true,
   initialContent: true,
   version: true,
   writableFrom: true,
@@ -66,7 +73,8 @@ function pastOf(doc: Doc, id: GroupId): DocumentPast {
 
 /**
  * Stores and replicates the application's own `Y.Doc` and its subdocuments, as the providers of y-websocket and
- * y-indexeddb do together. `doc.whenLoaded` resolves once the stored copy is shown, also offline.
+ * y-indexeddb do together. `doc.whenLoaded` resolves once the stored copy is shown, also offline. A client without
+ * a copy first waits for that of a reachable server.
  */
 export class YjsProvider implements Disposable {
   readonly doc: Doc;
@@ -101,6 +109,7 @@ export class YjsProvider implements Disposable {
       );
     checkNames("YjsProvider", options, OPTIONS);
     if (options.initialContent !== undefined) checkFunction(options.initialContent, "initialContent");
+    if (typeof (options.create ?? false) !== "boolean") throw new TypeError("the option create must be true or false");
     this.#options = { ...options, ...checkVersions(options), type: options.type ?? yjsDoc(undefined, { gc: doc.gc }) };
     this.#node = node;
     this.#id = id;
@@ -195,7 +204,11 @@ export class YjsProvider implements Disposable {
 
   #linkSubdocuments(): void {
     this.#stopSubdocuments?.();
-    this.#stopSubdocuments = followSubdocuments(this.doc, (doc) => this.#store(doc));
+    this.#stopSubdocuments = followSubdocuments(
+      this.doc,
+      (doc) => this.#store(doc),
+      (doc, isInserted) => noteMove(this.#node, this.#id, doc, isInserted),
+    );
   }
 
   #newLink(doc: Doc, id: GroupId): DocumentLink {
@@ -204,7 +217,8 @@ export class YjsProvider implements Disposable {
     const link: DocumentLink = new DocumentLink({
       ...this.#options,
       initialContent: isRoot ? this.#options.initialContent : undefined,
-      isNew: isWritable() && isCreatedHere(doc),
+      create: isRoot ? this.#options.create : undefined,
+      isNew: isRoot ? this.#options.create === true : isWritable() && isCreatedHere(doc),
       isWritable,
       root: isRoot ? undefined : this.#link,
       node: this.#node,

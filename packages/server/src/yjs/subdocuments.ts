@@ -14,16 +14,21 @@ const instancesOf = new WeakMap<Y.Doc, Map<string, WeakSet<Y.Doc>>>();
 
 /**
  * Calls `use` with each subdocument once it is loaded or written to, and calls its result when it is removed or destroyed.
- * Returns a function that stops everything.
+ * `moved` gets those that the application inserts or deletes. Returns a function that stops everything.
  */
-export function followSubdocuments(root: Y.Doc, use: (doc: Y.Doc) => () => void, parent: Y.Doc = root): () => void {
+export function followSubdocuments(
+  root: Y.Doc,
+  use: (doc: Y.Doc) => () => void,
+  moved?: (doc: Y.Doc, isInserted: boolean) => void,
+  parent: Y.Doc = root,
+): () => void {
   const known = new Map<Y.Doc, { readonly start: () => void; stops?: (() => void)[] }>();
   const add = (doc: Y.Doc): void => {
     if (known.has(doc)) return;
     keepClientIdUnique(root, doc);
     const start = (): void => {
       doc.off("update", start);
-      entry.stops ??= [use(doc), followSubdocuments(root, use, doc)];
+      entry.stops ??= [use(doc), followSubdocuments(root, use, moved, doc)];
     };
     const entry: { readonly start: () => void; stops?: (() => void)[] } = { start };
     known.set(doc, entry);
@@ -37,7 +42,10 @@ export function followSubdocuments(root: Y.Doc, use: (doc: Y.Doc) => () => void,
     doc.off("update", entry.start);
     for (const stop of entry.stops ?? []) stop();
   };
-  const onChange = ({ added, loaded, removed }: SubdocumentChange): void => {
+  const onChange = ({ added, loaded, removed }: SubdocumentChange, _parent: Y.Doc, { local }: Y.Transaction): void => {
+    // Unloading replaces an instance without deleting its item.
+    const unloaded = new Set([...removed].flatMap(({ _item: item, guid }) => (item?.deleted ? [] : guid)));
+    for (const doc of local ? [...removed, ...added] : []) if (!unloaded.has(doc.guid)) moved?.(doc, added.has(doc));
     for (const doc of removed) remove(doc);
     for (const doc of added) add(doc);
     for (const doc of loaded) known.get(doc)?.start();

@@ -49,3 +49,10 @@ export function initialUpdate(fill: (doc: Y.Doc) => void): { readonly update: Ui
   if (doc.store.clients.delete(0)) doc.store.clients.set(client, structs);
   return { update: Y.encodeStateAsUpdate(doc), client };
 }
+
+/** An update that shows nothing, and leaves a document non-empty. It tells a document that was created from one that is missing. */
+export function blankUpdate(): Uint8Array {
+  const doc = new Y.Doc();
+  doc.store.clients.set(doc.clientID, [new Y.GC(Y.createID(doc.clientID, 0), 1)]);
+  return Y.encodeStateAsUpdate(doc);
+}

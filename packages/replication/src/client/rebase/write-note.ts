@@ -71,6 +71,8 @@ interface History {
   readonly isOutdated?: true;
   /** A session token names this edit of a document, so it is not merged with others. */
   readonly isInToken?: true;
+  /** It has the initial content of a document whose copy on the server was unknown; see `blind-documents.ts`. */
+  readonly isBlind?: true;
 }
 
 /** An omitted write is not sent from now on. */

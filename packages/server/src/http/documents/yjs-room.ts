@@ -1,3 +1,4 @@
+import { filledStamps } from "@coppice/crdt";
 import type { YjsMutator, YjsView } from "@coppice/crdt/yjs";
 import type { PeerId, Replica, Write } from "@coppice/replication";
 import { SUBDOCUMENT_MARK } from "@coppice/storage/basics";
@@ -265,7 +266,7 @@ export class YjsRoom {
   }
 
   #apply(client: YjsClient, update: Uint8Array): void {
-    const refusal = versionRefusal(this.#doc.share.keys(), client.version);
+    const refusal = versionRefusal(filledStamps(this.#doc), client.version);
     if (refusal !== undefined) throw refusal;
     const news: Uint8Array[] = [];
     this.#news = news;

@@ -26,6 +26,7 @@ import {
 } from "../../../core/wire/messages.ts";
 import { Backoff } from "../backoff.ts";
 import { Authors } from "./authors.ts";
+import { CLASH, clashesWith, isBlind } from "./blind-documents.ts";
 import { confirmedVector, followsMissing } from "./confirmed-runs.ts";
 import { fitsNow, isWorthMerging } from "./condensed-documents.ts";
 import { keepDeleted } from "../../rebase/deleted-writes.ts";
@@ -438,6 +439,7 @@ export class OwnWrites {
       if (!this.#takeBack(group, vector)) return received.kind === "state";
       this.#acknowledge(server, group, vector);
     }
+    if (isSame && vector.size > 0 && this.#isBlind(group)) return this.#meet(server, group, answer);
     // A document may hold a write twice, but the server refuses the second event.
     const minds = group.engine !== undefined && (!group.engine.isDocument || this.owes(group));
     const isCopied = minds && isSame && hasCopies(vector, group.vector);
@@ -460,6 +462,28 @@ export class OwnWrites {
     return false;
   }
 
+  #isBlind(group: Group): boolean {
+    return (
+      !this.uploads.isAnswered(group) &&
+      isBlind(group, this.#core.notes.in(group)) &&
+      !this.#factsOf(group).hasOnlyForeignWrites
+    );
+  }
+
+  /** As `onAnswer`, for a blind document that exists on the server. */
+  #meet(server: Peer, group: Group, answer: State | Vector): boolean {
+    this.plan(server, group);
+    const { plan } = this.records.of(group);
+    if (answer.kind !== "state" || !plan || kindOf(answer, server, group, plan) !== "current")
+      return answer.kind === "state";
+    if (this.#link.answering(group.key) === undefined) return true;
+    if (!clashesWith(group, answer))
+      return this.#settle(server, group, answer, { ...this.#factsOf(group), answer: "current" });
+    this.#replace(group, answer.group, answer, undefined, CLASH);
+    this.#environment.antiEntropy.ask(server, group);
+    return true;
+  }
+
   /** Makes a whole state of the answer to a request that relies on the known base. If that fails, the state is downloaded. */
   #completed(server: Peer, group: Group, answer: State | Vector): State | Vector {
     const record = this.records.of(group);
@@ -479,6 +503,10 @@ export class OwnWrites {
   onEvents(server: Peer, group: Group, message: Events): boolean {
     const { engine } = group;
     this.uploads.pushed(group, message);
+    if (isSameGroup(group, message.group) && this.#isBlind(group)) {
+      this.#planForCopies(server, group);
+      return true;
+    }
     if (engine?.isDocument !== false || message.group.epoch !== group.epoch) return false;
     const { actor, firstSeq, lastSeq } = Run.decode(message.run);
     // Only the first run of a copy's actor needs the search, because the others wait for it. An own run may have originals.

@@ -12,6 +12,7 @@ import { messageHeadBytes } from "../../rebase/message-sizes.ts";
 import { type ProvisionalEngine, asProvisional } from "../../rebase/provisional-engine.ts";
 import type { ClientCore } from "../client-core.ts";
 import type { Authors } from "./authors.ts";
+import { isBlind } from "./blind-documents.ts";
 import { type Bundle, Bundles, type BundlesEnvironment } from "./bundles.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
 import { ResumableRuns } from "./resumable-runs.ts";
@@ -184,6 +185,7 @@ export class Uploads {
     // Runs of an earlier process wait for an answer: a copy of this store may have rebased them. So do those to be merged.
     const isFirst = (): boolean =>
       group.epoch === 1 &&
+      !isBlind(group, this.#core.notes.in(group)) &&
       !(engine.isDocument && engine.unacknowledged.runs.length > WINDOW_RUNS) &&
       engine.unacknowledged.runs[0]?.actor === engine.issued?.actor &&
       confirmedVector(engine).total() === 0;
