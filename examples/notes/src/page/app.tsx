@@ -1,6 +1,9 @@
 // The layout: the list beside the note that the address names.
-import { useRow } from "coppice/react";
+import { useProvider, useRow } from "coppice/react";
+import { YjsProvider } from "coppice/yjs";
 import { type ReactNode, useSyncExternalStore } from "react";
+import { Doc } from "yjs";
+import { text, textId } from "../model.ts";
 import { NoteList } from "./note-list.tsx";
 import { Note } from "./note.tsx";
 import { Banners, SaveStatus } from "./status.tsx";
@@ -36,9 +39,15 @@ export function App({ workspace }: { workspace: Workspace }) {
 
 function Current({ workspace, path }: { workspace: Workspace; path: string }) {
   const summary = useRow(workspace.library.table, path);
-  const replica = workspace.library.texts.get(path);
-  if (summary !== undefined && replica !== undefined)
-    return <Note workspace={workspace} note={summary} replica={replica} />;
+  const { node } = workspace;
+  // A deleted note leaves the library, which ends its provider.
+  const provider = useProvider(
+    () => summary && new YjsProvider(node, textId(summary), new Doc(), { type: text, create: false }),
+    [node, summary?.path],
+  );
+  if (summary !== undefined && (provider === undefined || provider.mode === "loading")) return null;
+  if (summary !== undefined && (provider?.mode === "write" || provider?.mode === "read"))
+    return <Note workspace={workspace} note={summary} provider={provider} />;
   return (
     <Message title="This note is not available">
       It was deleted, is no longer shared with you, or has not reached this device yet.{" "}

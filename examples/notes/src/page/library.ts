@@ -6,7 +6,7 @@ import { useEffect, useState } from "react";
 import { type Doc, XmlFragment, XmlText } from "yjs";
 import { type NoteRef, text, textId } from "../model.ts";
 
-export type Text = ReplicaOf<typeof text>;
+type Text = ReplicaOf<typeof text>;
 
 export interface Summary extends NoteRef {
   readonly path: string;
@@ -100,5 +100,5 @@ function createLibrary(node: BaseNode, table: TableOf<typeof summaries>, listing
     for (const replica of texts.values()) replica.close();
   }
 
-  return { table, texts, refresh, close };
+  return { table, refresh, close };
 }

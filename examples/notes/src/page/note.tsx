@@ -1,13 +1,13 @@
-// An open note: its editor, bound to the document of its replica.
+// An open note: its editor, bound to the document of its provider.
 import { Collaboration, isChangeOrigin } from "@tiptap/extension-collaboration";
 import { CollaborationCaret } from "@tiptap/extension-collaboration-caret";
 import { Placeholder } from "@tiptap/extensions";
 import { Editor, EditorContent } from "@tiptap/react";
 import { StarterKit } from "@tiptap/starter-kit";
-import { useAccess, useDoc, useRow, useSaveState } from "coppice/react";
-import { type Awareness, awareness } from "coppice/yjs";
+import { useRow, useSaveState } from "coppice/react";
+import type { YjsProvider } from "coppice/yjs";
 import { useEffect, useState } from "react";
-import type { Summary, Text } from "./library.ts";
+import type { Summary } from "./library.ts";
 import { Share } from "./share.tsx";
 import { Toolbar } from "./toolbar.tsx";
 import type { Workspace } from "./workspace.ts";
@@ -16,15 +16,15 @@ const COLORS = ["#c2410c", "#7c3aed", "#0e7490", "#be185d", "#4d7c0f", "#2563eb"
 /** How exact the time of the last edit is: it is not worth a write for every keystroke. */
 const EDITED_STEP_MS = 10_000;
 
-function createEditor(cursors: Awareness, name: string): Editor {
+function createEditor(provider: YjsProvider, name: string): Editor {
   const color = COLORS[Number.parseInt(name.slice(0, 8), 36) % COLORS.length];
-  const about = cursors.doc.getMap<number>("about");
+  const about = provider.doc.getMap<number>("about");
   return new Editor({
     extensions: [
       // Collaboration brings an undo that takes back only this editor's changes. A trailing node would be added by each editor.
       StarterKit.configure({ undoRedo: false, trailingNode: false }),
-      Collaboration.configure({ document: cursors.doc, field: "body" }),
-      CollaborationCaret.configure({ provider: { awareness: cursors }, user: { name, color } }),
+      Collaboration.configure({ document: provider.doc, field: "body" }),
+      CollaborationCaret.configure({ provider, user: { name, color } }),
       Placeholder.configure({ placeholder: "Title" }),
     ],
     editable: false,
@@ -36,22 +36,17 @@ function createEditor(cursors: Awareness, name: string): Editor {
   });
 }
 
-export function Note({ workspace, note, replica }: { workspace: Workspace; note: Summary; replica: Text }) {
-  const doc = useDoc(replica);
-  const isReader = useAccess(replica) === "read";
+export function Note({ workspace, note, provider }: { workspace: Workspace; note: Summary; provider: YjsProvider }) {
+  const isReader = provider.mode === "read";
   const isEditable = useSaveState(workspace.node).status !== "not saved" && !isReader;
   const lastEdit = useRow(workspace.edited, [workspace.name, note.owner, note.id]);
   const [editor, setEditor] = useState<Editor>();
 
   useEffect(() => {
-    const cursors = awareness(replica);
-    const created = createEditor(cursors, workspace.name);
+    const created = createEditor(provider, workspace.name);
     setEditor(created);
-    return () => {
-      created.destroy();
-      cursors.destroy();
-    };
-  }, [doc]);
+    return () => created.destroy();
+  }, [provider]);
   useEffect(() => {
     if (editor === undefined || editor.isDestroyed) return;
     editor.setEditable(isEditable, false);

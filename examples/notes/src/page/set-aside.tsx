@@ -2,6 +2,7 @@
 import type { SupersededContent } from "coppice";
 import { setAsideWrites } from "coppice/collections";
 import { useSaveState } from "coppice/react";
+import { supersededDoc } from "coppice/yjs";
 import { type ReactNode, useEffect, useState } from "react";
 import { notes, shares, text } from "../model.ts";
 import { summarize } from "./library.ts";
@@ -33,7 +34,7 @@ export function SetAside({ workspace }: { workspace: Workspace }): ReactNode {
 }
 
 function Note({ workspace, state, discard }: Offer): ReactNode {
-  const [doc] = useState(() => text.view(text.decode(state.body)).doc);
+  const [doc] = useState(() => supersededDoc(state));
   return (
     <div role="alert" className="banner">
       <span>

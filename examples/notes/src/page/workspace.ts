@@ -1,11 +1,10 @@
 // The node of the page, and everything that one user has open on it.
-import { createClient } from "coppice";
 import { transact } from "coppice/collections";
 import { levelStorage } from "coppice/level";
 import { useClient, useTable } from "coppice/react";
-import { sharedTabs } from "coppice/tabs";
-import { webSocketTransport } from "coppice/websocket";
-import { type Doc, applyUpdate, encodeStateAsUpdate } from "yjs";
+import { connectPage } from "coppice/tabs";
+import { YjsProvider } from "coppice/yjs";
+import { Doc, applyUpdate, encodeStateAsUpdate } from "yjs";
 import { type NoteRef, edits, inbox, notes, people, policies, shares, text, textId, types } from "../model.ts";
 import { pathOf, useLibrary } from "./library.ts";
 import type { Session } from "./session.ts";
@@ -15,14 +14,8 @@ export type Workspace = NonNullable<ReturnType<typeof useWorkspace>>;
 /** Undefined until everything is open, and after signing out. */
 export function useWorkspace({ name, token }: Session) {
   const node = useClient(
-    () =>
-      createClient({
-        types,
-        policies,
-        storage: levelStorage(`notes-${name}`),
-        tabs: sharedTabs({ transport: () => webSocketTransport(["/v1/link"]) }),
-        credential: token,
-      }),
+    (starting) =>
+      connectPage({ types, policies, user: name, credential: token, storage: levelStorage(`notes-${name}`) }, starting),
     [name, token],
   );
   const own = useTable(node, notes, { partition: name });
@@ -45,11 +38,11 @@ export function useWorkspace({ name, token }: Session) {
     /** Makes a note, with a copy of `content` if there is some, and shows it. */
     async create(content?: Doc): Promise<void> {
       const note = { owner: name, id: crypto.randomUUID() };
-      using replica = await node.open(textId(note), text);
-      replica.mutate(({ doc }) => {
-        if (content !== undefined) applyUpdate(doc, encodeStateAsUpdate(content));
-        doc.getMap("about").set("editedAt", Date.now());
-      });
+      const doc = new Doc();
+      if (content !== undefined) applyUpdate(doc, encodeStateAsUpdate(content));
+      doc.getMap("about").set("editedAt", Date.now());
+      using provider = new YjsProvider(node, textId(note), doc, { type: text, create: true });
+      await provider.doc.whenLoaded;
       await own.put(note);
       await library.refresh();
       location.hash = pathOf(note);
