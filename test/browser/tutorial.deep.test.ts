@@ -61,7 +61,7 @@ describe.skipIf(executable === undefined)("the tutorial", { timeout: 600_000 }, 
     for (const [, code = "", verb, name = ""] of text.matchAll(
       /^```\w+\n((?:\/\/|<!--) (add to |in )?([\w./]+).*?)^```$/gms,
     )) {
-      if (verb === "in ") edit(name, /^clients\.attach.*/m, code);
+      if (verb === "in ") edit(name, /^(clients\.attach| +const add ).*/m, code);
       else writeFileSync(place(name), code, { flag: verb === undefined ? "w" : "a" });
     }
     await run(process.execPath, "node_modules/typescript/bin/tsc");
@@ -204,6 +204,83 @@ describe.skipIf(executable === undefined)("the tutorial", { timeout: 600_000 }, 
     await server.start("--built");
     await other.goto(server.url);
     await expect.poll(() => other.inputValue("input")).toBe("Written offline");
+  });
+
+  describe("in an ordinary week", () => {
+    const EDITOR = ".tiptap[contenteditable=true]";
+    let laptop: Page;
+    let phone: Page;
+    let url: string;
+
+    async function type(page: Page, text: string): Promise<void> {
+      await page.click(EDITOR);
+      await page.keyboard.insertText(text);
+    }
+
+    /** Writes a note, and returns its address. */
+    async function write(page: Page, title: string, text: string): Promise<string> {
+      await page.click("button");
+      await page.fill('[placeholder=title][value=""]', title);
+      await expect.poll(shown(page, "output")).not.toBe("saving");
+      await Promise.all([page.waitForEvent("load"), page.click(`p:has([value=${title}]) a`)]);
+      await type(page, text);
+      return page.url();
+    }
+
+    it("a first visit offline shows no editor, and a note that is made offline arrives", async () => {
+      await leave();
+      [laptop, phone] = [await newPage(), await newPage()];
+      for (const page of [laptop, phone]) await page.goto(`${server.url}?user=cat`);
+      url = await write(laptop, "Report", "Monday");
+      await expect.poll(shown(laptop, "output")).toBe("saved on the server");
+      await expect.poll(() => phone.inputValue("input")).toBe("Report");
+      await phone.evaluate("navigator.serviceWorker.ready");
+      await server.kill();
+      const made = await write(phone, "Train", "Tuesday");
+      await expect.poll(shown(phone, "output")).toBe("offline");
+      await phone.goto(url);
+      await expect.poll(shown(phone, "main")).toBe("This note has not reached this device yet.");
+      await server.start("--built");
+      await expect.poll(shown(phone, EDITOR)).toContain("Monday");
+      await laptop.goto(made);
+      await expect.poll(shown(laptop, EDITOR)).toContain("Tuesday");
+    });
+
+    it("a second user of the same browser gets only what is shared", async () => {
+      await laptop.goto(url);
+      const dan = await newPage(laptop.context());
+      await dan.goto(url.replace(/cat$/, "dan"));
+      await expect.poll(shown(dan, "main")).toBe("You may not read this note.");
+      await laptop.fill("p:has([value=Report]) [placeholder=guest]", "dan");
+      await type(dan, "Wednesday");
+      await expect.poll(shown(laptop, EDITOR)).toContain("Wednesday");
+      expect(await dan.locator("nav p").count()).toBe(0);
+      await dan.close();
+    });
+
+    it("yesterday's tab saves with the login of a new version, which then locks its editor", async ({
+      onTestFinished,
+    }) => {
+      // The new version has a newer editor, and its server has ended the earlier sessions.
+      edit("text.tsx", "{ create: false }", "{ create: false, version: 2, writableFrom: 2 }");
+      edit("client.ts", "credential: user", 'credential: "2" + user');
+      onTestFinished(() => edit("client.ts", '"2" + user', "user"));
+      edit("build/access.js", "identify(name) {", '$& if (name[0] !== "2") return; name = name.slice(1);');
+      await run(process.execPath, "node_modules/vite/bin/vite.js", "build");
+      const refused = laptop.waitForEvent("console", (message) => message.text().includes("CREDENTIAL_REFUSED"));
+      await Promise.all([refused, restart("--built")]);
+      await type(laptop, "Thursday");
+      const today = await newPage(laptop.context());
+      await today.goto(url);
+      await expect.poll(shown(today, EDITOR)).toContain("Thursday");
+      await type(today, "Friday");
+      await expect.poll(shown(laptop, ".tiptap[contenteditable=false]")).toContain("Friday");
+      await phone.reload();
+      for (const day of ["Monday", "Wednesday", "Thursday", "Friday"])
+        await expect.poll(shown(phone, EDITOR)).toContain(day);
+      for (const page of [laptop, today]) await expect.poll(shown(page, "output")).toBe("saved on the server");
+      for (const page of [laptop, phone]) await page.context().close();
+    });
   });
 
   it("7: a page connects over HTTPS", async () => {
