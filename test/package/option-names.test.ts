@@ -12,6 +12,7 @@ import { libp2pTransport, pairing } from "coppice/libp2p";
 import { overLibp2p } from "coppice/libp2p-own";
 import { lmdbStorage } from "coppice/lmdb";
 import { postgresFleet, postgresStorage } from "coppice/postgres";
+import { useClient } from "coppice/react";
 import { openStorage } from "coppice/registry";
 import { changeFeed, removeFeed } from "coppice/feeds";
 import { startRelay } from "coppice/relay";
@@ -55,6 +56,7 @@ const plus = (odd: object, known: object): never => ({ ...known, ...odd }) as ne
 
 const THROWING: Calls = {
   "NodeOptions createNode": (odd) => createNode(odd),
+  "UseClientOptions useClient": (odd) => useClient(() => undefined, [], odd),
   "Limits createNode": (odd) => createNode({ limits: odd }),
   "DomainPolicy createNode": (odd) => createNode({ policies: { a: odd } }),
   "GroupPolicy createNode": (odd) => createNode({ groupPolicies: [odd] }),
@@ -264,6 +266,8 @@ test("every exported type of options has a case", () => {
   // A test suite passes these to the function that it tests.
   const covered = [
     "FixtureTransportOptions",
+    // The hooks pass all other names to `openTable` and `open`.
+    "ForbiddenOptions",
     ...Object.keys({ ...THROWING, ...WARNING }).map((key) => key.split(" ")[0]),
   ];
   expect(exported).toContain("NodeOptions");

@@ -5,6 +5,11 @@
 export const DIFFERENCES = {
   "0.3.0": [
     {
+      file: "packages/replication/src/websocket/attach.test.ts",
+      test: "an upgrade behind a request that is not answered yet ends only its connection",
+      reason: "a corrected result: the request handler gets that request, as it does without attach",
+    },
+    {
       file: "packages/replication/src/node/policies.test.ts",
       test: "another durable backend for a domain of a running node causes a warning, since that node has not listed it",
       reason: "a corrected result: the node now lists that backend, so the warning is gone",
