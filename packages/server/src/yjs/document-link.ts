@@ -7,7 +7,7 @@ import { backoffMs, onAbort, pause } from "@coppice/storage/basics";
 import * as Y from "yjs";
 import type { YjsReplica } from "./awareness.ts";
 import { Mirror, type MirrorEnvironment } from "./mirror.ts";
-import { originOf, recordOrigin } from "./subdocuments.ts";
+import { isSuccessor, originOf, recordOrigin } from "./subdocuments.ts";
 import { blankUpdate, difference, initialUpdate, isEmpty, wouldChange } from "./updates.ts";
 
 /**
@@ -231,6 +231,8 @@ export class DocumentLink {
     replica.onDelete(review);
     replica.onAccess(review);
     this.#stops.push(node.onLogin(compare));
+    // A subdocument that was inserted here has nothing to download, unless it was moved by its guid.
+    this.#hasWaited ||= this.#environment.isNew && !isSuccessor(doc);
     if (node.login !== undefined) this.#limitWait(replica);
     compare();
   }

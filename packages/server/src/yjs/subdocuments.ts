@@ -11,6 +11,7 @@ interface SubdocumentChange {
 
 /** The instances of each subdocument of a root, by guid. */
 const instancesOf = new WeakMap<Y.Doc, Map<string, WeakSet<Y.Doc>>>();
+const successors = new WeakSet<Y.Doc>();
 
 /**
  * Calls `use` with each subdocument once it is loaded or written to, and calls its result when it is removed or destroyed.
@@ -81,6 +82,11 @@ export function isCreatedHere({ _item: item }: Y.Doc): boolean {
   return item !== null && item.parent instanceof Y.AbstractType && item.id.client === item.parent.doc?.clientID;
 }
 
+/** Whether its root has had another instance with the same guid. */
+export function isSuccessor(doc: Y.Doc): boolean {
+  return successors.has(doc);
+}
+
 /** Subdocuments need distinct client ids also while nothing stores them, so this lasts as long as the root. */
 export function guardClientIds(root: Y.Doc): void {
   if (instancesOf.has(root)) return;
@@ -92,6 +98,9 @@ export function guardClientIds(root: Y.Doc): void {
 function keepClientIdUnique(root: Y.Doc, doc: Y.Doc): void {
   const byGuid = instancesOf.get(root);
   const instances = byGuid?.get(doc.guid);
-  if (instances?.has(doc) === false) doc.clientID = new Y.Doc().clientID;
+  if (instances?.has(doc) === false) {
+    doc.clientID = new Y.Doc().clientID;
+    successors.add(doc);
+  }
   byGuid?.set(doc.guid, (instances ?? new WeakSet()).add(doc));
 }

@@ -284,7 +284,6 @@ export class ServerLink implements CoreRole {
 
   /** The former leader tab has passed writes to a claim. Only its credentials can tell whose they are. */
   inherit(claim: string, credentials: readonly string[], done: () => void): void {
-    this.writes.authors.expectUserOf(claim);
     this.credentials.inherit(credentials, (isAccepted) => {
       this.#hadOtherLogin ||= isAccepted;
       this.writes.authors.identified(claim, isAccepted ? this.#users?.[0] : undefined);

@@ -45,7 +45,9 @@ export class Authors {
       deleter,
       ...authors.map((label) => label[2]),
     ]);
-    this.#orphans = new Set([record.pending, ...labels].filter((name): name is string => isOpaque(name)));
+    this.#orphans = new Set(
+      [record.pending, ...labels].filter((name): name is string => isOpaque(name) && name !== record.passed),
+    );
     // Release 0.3.0 has stored only the last login.
     const name = nameIn(record.claim);
     if (name !== undefined && record.user !== undefined) record.accounts ??= { [name]: [record.user] };
@@ -135,14 +137,11 @@ export class Authors {
   passTo(claim: string, isFirst: boolean, earlier: readonly (Run | string)[]): void {
     // An opaque credential may be refused or replaced, and the guest's own writes need none for a first login.
     if (isFirst && isOpaque(claim)) for (const write of earlier) this.#ofNextLogin?.delete(write);
+    this.#outbox.record.passed = claim;
+    this.#outbox.changed();
     this.claim(claim, isFirst);
     // This node stops before a login, and the tab need not be the last user's.
     if (this.hasUnknownClaim) this.#setPending(claim, isFirst);
-  }
-
-  /** The credential of an earlier run's claim is at hand, so its writes wait for `identified`. */
-  expectUserOf(claim: string): void {
-    this.#orphans.delete(claim);
   }
 
   /** A server has named the user of a claim. If it has refused the credential, the writes pass to the latest one. */

@@ -34,6 +34,8 @@ export interface OutboxRecord {
   assumed?: [claim: string, user: string][];
   /** Whether logins of more than one user have been accepted. */
   isShared?: true;
+  /** The last claim to which a leader without a credential has given way. That was a sign-in, so it may be a second person's. */
+  passed?: string;
   /** By the hash of the option `user`: its account, and then the users of the other credentials of its last login. */
   accounts?: Record<string, readonly string[]>;
   /** See `RebaseRequest.guest`. */
