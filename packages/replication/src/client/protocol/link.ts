@@ -65,6 +65,15 @@ const FORBIDDEN_SELECTIONS_MAX = 256;
 /** So few open groups, of so few actors, are requested on a new link without waiting to hear whether they differ. */
 const EARLY_REQUESTS_MAX = 4;
 const EARLY_ACTORS_MAX = 64;
+/** The messages that do not depend on the user. The message that fragments add up to is judged by itself. */
+const ABOUT_THE_LINK: ReadonlySet<Message["kind"]> = new Set([
+  "hello",
+  "features",
+  "heartbeat",
+  "users",
+  "credential",
+  "fragment",
+]);
 
 /**
  * A client is a node that replicates single groups with one peer, its server. The server never asks for anything, so the
@@ -111,6 +120,8 @@ export class ServerLink implements CoreRole {
   #users: readonly string[] | undefined;
   /** The user whose login the server has accepted last on this link. */
   #linkUser: string | undefined;
+  /** Whether the server has taken this link for another account's, with no login of the right one since. */
+  #isMistaken = false;
 
   constructor(environment: RoleEnvironment, client: ClientRoleEnvironment, extras?: Extras) {
     this.provisional = new ProvisionalWrites(
@@ -384,6 +395,11 @@ export class ServerLink implements CoreRole {
 
   /** True when the message needs no other handling. */
   take(server: Peer, message: Message): boolean {
+    // Neither the data nor the permissions of another account may reach the storage.
+    if (this.#isMistaken && !ABOUT_THE_LINK.has(message.kind)) {
+      if (message.kind === "access" || message.kind === "levels") this.#heard++;
+      return true;
+    }
     if ("group" in message)
       this.writes.heard(message.group, message.kind === "events", (message as Partial<Vector>).vector);
     // At the level `none`, nothing else shows that the server has the epoch of a re-created group.
@@ -478,6 +494,7 @@ export class ServerLink implements CoreRole {
       record.isSole = isSole;
       this.outbox.changed();
     }
+    if (reply.accepted > 0 && !this.#admitLogin(server, reply)) return;
     this.credentials.onReply(reply);
     if (this.credentials.isAccepted && reply.serial >= this.#renewedSerial) this.#onAccepted(server, reply);
     if (reply.accepted > 0) this.retention.loggedIn(server);
@@ -485,6 +502,7 @@ export class ServerLink implements CoreRole {
       if (this.credentials.isRejected && this.credentials.status === "refused") this.writes.authors.refused();
       this.#forgetAnswers(server);
       this.#environment.endProbes();
+      if (this.credentials.isRejected) this.credentials.tellLender();
     } else if (!wasAccepted) {
       this.#compareAt = this.#repeatAt = Number.POSITIVE_INFINITY;
       this.#reselect = undefined;
@@ -498,6 +516,29 @@ export class ServerLink implements CoreRole {
     const user = this.#users?.[0];
     if (server.queue.awaitsLogin && user !== (this.#linkUser ?? user)) server.discardQueue();
     this.#linkUser = user;
+  }
+
+  /** Returns false, and ends the login, if it is another account's. */
+  #admitLogin(server: Peer, { serial, accepted }: CredentialReply): boolean {
+    const { credentials, writes } = this;
+    if (credentials.isReplaced(serial)) return true;
+    const wasMistaken = this.#isMistaken;
+    this.#isMistaken =
+      !!this.#users && !writes.authors.admit(this.#users, accepted >= credentials.count, credentials.areLent);
+    if (!this.#isMistaken) {
+      // The answers to the selections may have been dropped.
+      if (wasMistaken) {
+        this.#check = undefined;
+        this.#core.selection.greet(server);
+      }
+      return true;
+    }
+    const message =
+      "the credential belongs to another account than this client; writes wait until its own user signs in. Start a client with another option user for that account";
+    if (!wasMistaken) this.#core.notice("CREDENTIAL_REFUSED", message);
+    credentials.withdraw(serial);
+    this.#forgetAnswers(server);
+    return false;
   }
 
   #onAccepted(server: Peer, { validMs }: CredentialReply): void {
