@@ -3,10 +3,21 @@ import { divideRun } from "../../core/events/run-parts.ts";
 import type { Run } from "../../core/events/run.ts";
 import { Unacknowledged } from "../../core/group/unacknowledged.ts";
 
+/** Fewer bytes of unconfirmed runs never hold a snapshot back. */
+const REPEATED_BYTES_MAX = 32 * 1024;
+
 /** The own runs that a server has yet to confirm. A client divides them to send them, and owes them again after a restore. */
 export class UnconfirmedRuns extends Unacknowledged {
   /** Caches {@link from}. */
   #from: HybridTime | undefined;
+
+  /** Caches the size of the runs. */
+  #bytes: number | undefined;
+
+  override outweighs(journalBytes: number): boolean {
+    this.#bytes ??= this.kept.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    return this.#bytes > Math.max(REPEATED_BYTES_MAX, journalBytes / 2);
+  }
 
   /** A time that no operation of these runs precedes. The runs of several tabs are not in the order of their times. */
   get from(): HybridTime | undefined {
@@ -15,20 +26,22 @@ export class UnconfirmedRuns extends Unacknowledged {
   }
 
   override add(run: Run): Run {
+    const { length } = this.kept;
     super.add(run);
+    this.#bytes = this.#bytes !== undefined && this.kept.length > length ? this.#bytes + run.bytes.length : undefined;
     if (this.kept.at(-1) === run) this.#from &&= earliest(run, this.#from);
     return run;
   }
 
   override acknowledge(vector: VersionVector, confirmed?: (run: Run) => void): boolean {
-    this.#from = undefined;
+    this.#from = this.#bytes = undefined;
     return super.acknowledge(vector, confirmed);
   }
 
   /** Takes back runs that were acknowledged, and precede all that are kept. */
   putBack(runs: readonly Run[]): void {
     this.kept = [...runs, ...this.kept];
-    this.#from = undefined;
+    this.#from = this.#bytes = undefined;
   }
 
   /** Divides the run at an index if it is longer than `bytesMax`; returns the run that is there now. */

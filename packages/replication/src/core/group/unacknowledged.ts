@@ -14,6 +14,15 @@ export class Unacknowledged {
     this.#count = count;
   }
 
+  /**
+   * Whether a snapshot would cost more than it saves. These runs go into the journal again behind each snapshot.
+   *
+   * @param _journalBytes the growth of the journal since the last snapshot
+   */
+  outweighs(_journalBytes: number): boolean {
+    return false;
+  }
+
   get isEmpty(): boolean {
     return this.kept.length === 0;
   }

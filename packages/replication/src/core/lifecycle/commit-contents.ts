@@ -140,7 +140,7 @@ export class CommitContents {
       const isLong =
         group.journalBytes > JOURNAL_BYTES_MIN && group.journalBytes > 2 * (group.stateBytes + vectorBytes(group));
       // Without the type's code no snapshot can shorten the journal.
-      return isLong && !engine.hasUnknownType;
+      return isLong && !engine.hasUnknownType && !engine.unacknowledged.outweighs(group.journalBytes);
     }
     engine.snapshotRequired = false;
     if (!engine.hasUnknownType) part.repeated = [...engine.unacknowledged.runs];
@@ -151,6 +151,7 @@ export class CommitContents {
   /** Returns whether a checkpoint keeps the group's journal. The end that it stores then confirms all own runs before it. */
   #checkpoint(part: Part, engine: GroupEngine): boolean {
     const { group } = part;
+    if (engine.unacknowledged.outweighs(group.journalBytes)) return true;
     const isConfirmed = engine.unacknowledged.isEmpty;
     if (!needsNoSnapshot(group, this.#environment.now(), this.#environment.smallStateBytes) || engine.hasUnknownType)
       return !isConfirmed && engine.version === group.snapshotVersion;

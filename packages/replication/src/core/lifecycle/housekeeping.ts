@@ -80,6 +80,7 @@ export class Housekeeping {
     for (const group of active) {
       const snapshotIntervalMs = this.#options.snapshotIntervalMs(group.domain, group.key);
       if (snapshotIntervalMs === undefined || this.#environment.pipeline.isSnapshotting(group)) continue;
+      if (group.journalBytes > 0 && group.engine?.unacknowledged.outweighs(group.journalBytes) === true) continue;
       const sinceMs = now - group.snapshotAt;
       // A large group is not written anew for a small change: its journal has it. A snapshot in the future: the clock was
       // set back since.
