@@ -2,6 +2,7 @@
 import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
+import { type Preview, previews } from "./access/permissions/previews.ts";
 import { NO_EVENT, type Part } from "./client/rebase/write-note.ts";
 import { isActorOf } from "./core/node-name.ts";
 import { type ListDemand, knowBelowInTime, listDemand } from "./keys/timed-listing.ts";
@@ -128,6 +129,11 @@ class Internals {
   /** Whether a restore may drop the writes to only some of these groups. */
   isSplitByRestore(keys: readonly string[]): boolean {
     return this.#open.driver.core.role.restores?.splits(keys) === true;
+  }
+
+  /** See {@link Preview}. It works also on a closed node. */
+  setPreview(preview: Preview): void {
+    previews.set(this.#role.driver, preview);
   }
 
   /** Calls `fn` when the node closes; returns how to stop. */

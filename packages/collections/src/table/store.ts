@@ -26,6 +26,7 @@ import type { Loading } from "./query.ts";
 import type { Range } from "../order/range.ts";
 import { keyOf, rowKeyText } from "../order/row-key.ts";
 import { TableGroup, openGroups } from "./table-group.ts";
+import { readOrStored } from "./read-row.ts";
 import type { AnyRow } from "./table-index.ts";
 import { type Selection, TableRows } from "./table-rows.ts";
 
@@ -483,6 +484,23 @@ class NodeTables {
 
   constructor(node: BaseNode) {
     this.#node = node;
+    internalsOf(node).setPreview((id, changesAs, restores) => {
+      for (const [definition, stores] of this.#stores) {
+        const place =
+          definition.name === domainOf(id) && !definition.type.encryption && partitionOfGroup(definition, id);
+        for (const { store } of place ? stores.values() : []) {
+          if (!place || (!store.isWhole && store.partition !== place.partition)) continue;
+          for (const [key, row] of changesAs(definition.type, definition.version?.version)) {
+            const shown = store.rows.set(
+              key,
+              row === undefined ? row : readOrStored(definition, row as AnyRow),
+              "remote",
+            );
+            restores.push(() => store.rows.set(key, shown, "remote"));
+          }
+        }
+      }
+    });
   }
 
   /** The store of a table, opened if need be; `release` lets go of it. */

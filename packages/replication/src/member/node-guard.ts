@@ -4,6 +4,7 @@ import { callBack } from "../callbacks.ts";
 import type { UserWrite } from "../access/permissions/check.ts";
 import type { Group } from "../core/directory/group.ts";
 import { WriteGuard, type WriteGuardEnvironment } from "../serving/write-guard.ts";
+import { previews } from "../access/permissions/previews.ts";
 import type { Driver } from "../node/driver.ts";
 
 const ATTEMPTS = 3;
@@ -21,6 +22,7 @@ export function createGuard(driver: Driver, wrote?: WriteGuardEnvironment["wrote
       const changes = group.engine?.takeChanges(false);
       if (changes !== undefined && changes.size > 0) changed(group, changes);
     },
+    preview: (...what) => previews.get(driver)?.(...what),
     now,
     notice: (code, message, group) => driver.notice(code, message, { group }),
   });

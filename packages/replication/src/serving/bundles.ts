@@ -10,11 +10,14 @@ import type { CoreEnvironment } from "../core/peers/core-environment.ts";
 import type { AntiEntropy } from "../core/sync/anti-entropy.ts";
 import type { AwaitedRestores } from "../core/sync/awaited-restores.ts";
 import type { Bundle, Events, GroupRef } from "../core/wire/messages.ts";
+import type { RefusedEvent } from "./checks.ts";
 import type { Client } from "./client.ts";
 import type { WriteGuard } from "./write-guard.ts";
 import { type ClientWrites, userOf } from "./writes.ts";
 
 const CREDITS_MAX = 10_000;
+/** The longest chain of parts that need each other. Each round judges all refused parts again. */
+const PREVIEWS_MAX = 8;
 
 export interface ClientBundlesEnvironment {
   readonly writes: ClientWrites;
@@ -61,7 +64,7 @@ export class ClientBundles {
     const isAccepted =
       shares.every(({ ref }) => groups.get(ref.key)?.engine !== undefined) &&
       this.#fitsMemory(client, shares) &&
-      all(shares, (share) => this.#passesChecks(client, share));
+      this.#passesChecks(client, shares);
     if (!isAccepted) {
       for (const group of created) this.#environment.table.released(group);
       return false;
@@ -163,14 +166,32 @@ export class ClientBundles {
     return false;
   }
 
-  #passesChecks(client: Client, { ref, fresh: [run, ...later] }: Share): boolean {
-    const { writes } = this.#environment;
-    const group = this.#core.groups.get(ref.key) as Group;
-    if (run === undefined || group.engine === undefined) return true;
-    const refused = writes.checks.judge(client, userOf(client, ref.key), group.engine, run, later);
-    if (refused === undefined) return true;
-    writes.refuseRun(client, group, ref, run, refused);
-    return false;
+  /** A comment may need the issue of its own transaction. So a refused part is judged again while the tables show those that have passed. */
+  #passesChecks(client: Client, shares: readonly Share[]): boolean {
+    const { writes, guard } = this.#environment;
+    const groupOf = ({ ref }: Share): Group => this.#core.groups.get(ref.key) as Group;
+    const refusals = new Map<Share, RefusedEvent>();
+    const passes = (share: Share): boolean => {
+      const [{ key, engine }, [run, ...later]] = [groupOf(share), share.fresh];
+      const refused = run && engine && writes.checks.judge(client, userOf(client, key), engine, run, later);
+      if (refused === undefined) refusals.delete(share);
+      else refusals.set(share, refused);
+      return refused === undefined;
+    };
+    const restores: (() => void)[] = [];
+    try {
+      for (let [round, passed] = [0, shares.filter(passes)]; round < PREVIEWS_MAX && refusals.size > 0; round++) {
+        const shown = restores.length;
+        for (const share of passed) guard.preview(groupOf(share).engine as GroupEngine, share.fresh, restores);
+        if (restores.length === shown) break;
+        passed = [...refusals.keys()].filter(passes);
+      }
+    } finally {
+      for (const restore of restores.toReversed()) restore();
+    }
+    for (const [share, refused] of refusals)
+      writes.refuseRun(client, groupOf(share), share.ref, share.fresh[0] as Run, refused);
+    return refusals.size === 0;
   }
 }
 

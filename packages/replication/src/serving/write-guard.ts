@@ -1,5 +1,5 @@
 // Applies an application's checks and the size limit to the writes of users, whichever way they reach this member.
-import { type Actor, CrdtError, type Dot, type Stamp, type Trial, type TrialOutcome } from "@coppice/crdt";
+import { type Actor, CrdtError, type Dot, type Stamp, Trial, type TrialOutcome } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import { selectionOf } from "../core/directory/selections.ts";
@@ -12,6 +12,9 @@ import {
   type ValuesAfter,
   reasonOf,
 } from "../access/permissions/check.ts";
+import type { Preview } from "../access/permissions/previews.ts";
+import { eventsOfAll } from "../core/events/run-parts.ts";
+import type { Run } from "../core/events/run.ts";
 import type { Budgets } from "./budgets.ts";
 import { GroupSizes, isBuiltIn } from "./group-sizes.ts";
 import { RefusalLog } from "./refusal-log.ts";
@@ -25,6 +28,7 @@ export interface WriteGuardEnvironment {
   readonly wrote: ((group: Group, write: UserWrite, event?: Dot) => void) | undefined;
   /** Tells the application's subscribers what has changed in a group, without waiting for the end of the tick. */
   tell?(group: Group): void;
+  readonly preview?: Preview;
   /** The wall clock, in Unix milliseconds. */
   now(): number;
   notice(code: string, message: string, group: GroupId): void;
@@ -97,6 +101,32 @@ export class WriteGuard {
       if (each === group) continue;
       this.#untold.delete(each);
       this.#environment.tell?.(each);
+    }
+  }
+
+  /** Shows runs that are not applied yet in the application's tables; see {@link Preview}. */
+  preview(
+    { id, state, vector, typeName, hasUnknownType }: GroupEngine,
+    runs: readonly Run[],
+    restores: (() => void)[],
+  ): void {
+    const changesAs: Parameters<Preview>[1] = (type, version) => {
+      const changes = new Map<string, unknown>();
+      if (hasUnknownType || type.name !== typeName) return changes;
+      const trial = new Trial({ type, isKeyed: true, version }, state, (actor) => vector.get(actor));
+      for (const event of eventsOfAll(runs)) {
+        if (vector.covers(event.actor, event.seq)) continue;
+        const outcome = trial.apply(event.delta, event, false);
+        if (outcome.misfit !== undefined) return new Map();
+        for (const { key } of outcome.changes) changes.set(key, trial.get(key));
+      }
+      return changes;
+    };
+    try {
+      this.#environment.preview?.(id, changesAs, restores);
+    } catch (error) {
+      // No check may have read these runs. A malformed one shows nothing.
+      if (!(error instanceof CrdtError)) throw error;
     }
   }
 
