@@ -20,7 +20,8 @@ const TIMEOUT_MS = 30_000;
 /**
  * Closes a client, in all tabs that share it, and deletes its storage: a `levelStorage` or a `memoryStorage`.
  *
- * Rejects with `NOT_REPLICATED` while the storage has unsent or set-aside writes. The client then stays open, unless the write
+ * Rejects with `NOT_REPLICATED` while the storage has unsent writes, or set-aside ones that the user has not corrected.
+ * The client then stays open, unless the write
  * was made while it was closing. Also rejects with `INVALID_OPTIONS`, `CLOSED`, `STORAGE_FAILED`, the signal's reason, or, without a
  * signal, `TIMEOUT` when another tab has not closed after 30 seconds.
  */
@@ -40,7 +41,7 @@ export async function eraseClient(node: BaseNode, options: EraseOptions = {}): P
     if (!force) {
       // A tab knows the writes of other tabs only after a round trip to the holder.
       await node.sync({ signal });
-      checkSaved(node);
+      await abortable(checkSaved(node), signal);
     }
     await abortable(force ? node.close().catch(() => {}) : node.close(), signal);
     release = await tabs?.closeAll?.(storage, signal);
@@ -58,7 +59,7 @@ export async function eraseClient(node: BaseNode, options: EraseOptions = {}): P
 async function erase(storage: Erasable, offline: BaseNode | undefined): Promise<void> {
   try {
     if (offline === undefined) await storage.open();
-    else checkSaved(offline);
+    else await checkSaved(offline);
     storage.eraseOnClose();
   } finally {
     await (offline ?? storage).close();
@@ -69,9 +70,11 @@ function isErasable(storage: unknown): storage is Erasable {
   return typeof (storage as Partial<Erasable> | undefined)?.eraseOnClose === "function";
 }
 
-function checkSaved(node: BaseNode): void {
+async function checkSaved(node: BaseNode): Promise<void> {
   const { hasUnsent, setAside } = saveState(node).getSnapshot();
   if (!hasUnsent && setAside === 0) return;
+  if (!hasUnsent && (await node.superseded()).every(({ writes }) => writes?.every(({ isCorrected }) => isCorrected)))
+    return;
   const reason = hasUnsent
     ? 'the server has not confirmed every write: wait for the status "saved on the server"'
     : "some writes were set aside: recover or remove the states in node.superseded()";

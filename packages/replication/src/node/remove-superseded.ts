@@ -1,7 +1,8 @@
-import { type BaseGroupStorage, type GroupId, encodeGroupId } from "@coppice/storage";
+import { type BaseGroupStorage, type GroupId, type SupersededState, encodeGroupId } from "@coppice/storage";
 import type { ProvisionalWrites } from "../client/rebase/provisional-writes.ts";
 import type { Core } from "../core/core.ts";
 import { roundPrefix } from "../client/rebase/set-aside-writes.ts";
+import { baseNoteName, baseOf } from "../client/rebase/state-patches.ts";
 import { findSuperseded } from "../replica/superseded.ts";
 import type { SetAside } from "./set-aside.ts";
 
@@ -24,7 +25,16 @@ export async function removeSuperseded(
   epoch: number,
   serial?: number,
 ): Promise<boolean> {
-  driver.provisional?.setAside.shared.delete(encodeGroupId(id));
+  const run = (): Promise<boolean> => remove(driver, id, epoch, serial);
+  return await (driver.provisional?.setAside.removing(encodeGroupId(id), run) ?? run());
+}
+
+async function remove(
+  driver: RemovalEnvironment,
+  id: GroupId,
+  epoch: number,
+  serial: number | undefined,
+): Promise<boolean> {
   const storage = await driver.committed();
   const state = await findSuperseded(storage, id, epoch, serial);
   if (state === undefined) return false;
@@ -34,10 +44,34 @@ export async function removeSuperseded(
   const isWhole = seen.length === rounds.length;
   const named =
     storage.listNotes === undefined ? (serial ?? state.rounds?.at(-1)?.serial ?? state.serial) : state.serial;
+  for (const round of seen)
+    driver.provisional?.setAside.corrections.get(encodeGroupId(id))?.rounds.delete(round.serial ?? 0);
+  const unused = isWhole && storage.listNotes !== undefined ? await keepBase(driver, storage, state) : undefined;
   const wasThere = isWhole ? await storage.removeSuperseded(id, epoch, named) : seen.length > 0;
   if (isWhole) await driver.setAside.remove(id, epoch, state.serial);
   for (const round of seen)
     driver.core.pipeline.note({ id, name: roundPrefix(state) + (round.serial ?? 0), bytes: undefined });
+  if (unused !== undefined) driver.core.pipeline.note({ id, name: baseNoteName(epoch, unused), bytes: undefined });
   await driver.committed();
   return wasThere;
+}
+
+/** Call before a state is removed: keeps its body if patches need it. Returns the serial of its own base, if no other patch needs that. */
+async function keepBase(
+  driver: RemovalEnvironment,
+  storage: BaseGroupStorage,
+  { id, epoch, serial, body }: SupersededState,
+): Promise<number | undefined> {
+  const needed = new Set<number | undefined>();
+  let own: number | undefined;
+  for await (const page of storage.listSuperseded({ id }))
+    for (const state of page.filter((each) => each.epoch === epoch))
+      if (state.serial === serial) own = baseOf(state);
+      else needed.add(baseOf(state));
+  if (serial !== undefined && needed.has(serial)) {
+    driver.core.pipeline.note({ id, name: baseNoteName(epoch, serial), bytes: body });
+    await driver.committed();
+    driver.core.pipeline.check();
+  }
+  return needed.has(own) ? undefined : own;
 }

@@ -1,8 +1,9 @@
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupId, type BaseGroupStorage, type SupersededState } from "@coppice/storage";
+import { type GroupId, type BaseGroupStorage, type SupersededState, encodeGroupId } from "@coppice/storage";
 import { decodeJson } from "../bytes.ts";
 import { keptBody, keptType } from "../core/group/kept-state.ts";
 import { type SetAsideWrite, openWrite, roundPrefix } from "../client/rebase/set-aside-writes.ts";
+import { PATCH, applyPatch, baseNoteName, baseOf } from "../client/rebase/state-patches.ts";
 import { ReplicationError } from "../error.ts";
 
 /**
@@ -16,7 +17,7 @@ export interface SupersededGroup {
   readonly serial?: number;
   /** Events in it, of all actors. */
   readonly events: number;
-  /** Bytes of the state. */
+  /** Bytes that are stored for it. A state that differs little from an earlier one takes only the difference. */
   readonly bytes: number;
   /** When it was moved aside, in Unix milliseconds. */
   readonly keptAt: number;
@@ -34,6 +35,8 @@ export interface SupersededContent extends SupersededGroup {
 
 /** A stored state with its rounds, the oldest first; see `set-aside-writes.ts`. */
 export interface KeptState extends SupersededState {
+  /** The size of its patch, if it is stored as one. */
+  readonly storedBytes?: number;
   readonly rounds?: readonly { readonly serial: number | undefined; readonly writes: readonly SetAsideWrite[] }[];
 }
 
@@ -41,8 +44,23 @@ export async function* keptStates(
   storage: BaseGroupStorage,
   options: { readonly id?: GroupId; readonly signal?: AbortSignal },
 ): AsyncGenerator<KeptState> {
+  let base: { readonly name: string; readonly body: Uint8Array | undefined } | undefined;
   for await (const page of storage.listSuperseded(options)) {
-    for (const state of page) {
+    for (let state of page as readonly KeptState[]) {
+      const serial = baseOf(state);
+      if (serial !== undefined) {
+        const name = encodeGroupId(state.id) + baseNoteName(state.epoch, serial);
+        if (base?.name !== name) base = { name, body: await readBase(storage, state, serial) };
+        const { type, body } = state;
+        // Without its base it is listed with its writes, and has no value.
+        if (base.body)
+          state = {
+            ...state,
+            type: type.slice(PATCH.length),
+            body: applyPatch(base.body, body),
+            storedBytes: body.length,
+          };
+      }
       const [prefix, rounds] = [roundPrefix(state), []] as [string, NonNullable<KeptState["rounds"]>[number][]];
       for await (const notes of storage.listNotes?.({ prefix, id: state.id }) ?? [])
         for (const { name, bytes } of notes) {
@@ -55,6 +73,18 @@ export async function* keptStates(
         : { ...state, rounds: rounds.sort((a, b) => (a.serial ?? 0) - (b.serial ?? 0)) };
     }
   }
+}
+
+async function readBase(
+  storage: BaseGroupStorage,
+  { id, epoch }: SupersededState,
+  serial: number,
+): Promise<Uint8Array | undefined> {
+  for await (const page of storage.listSuperseded({ id }))
+    for (const state of page) if (state.epoch === epoch && state.serial === serial) return state.body;
+  for await (const [note] of storage.listNotes?.({ prefix: baseNoteName(epoch, serial), id }) ?? [])
+    if (note) return note.bytes;
+  return undefined;
 }
 
 export async function listSuperseded(storage: BaseGroupStorage, signal?: AbortSignal): Promise<SupersededGroup[]> {
@@ -100,7 +130,7 @@ export function describe(
     epoch,
     ...(serial !== undefined && { serial }),
     events: vector.total(),
-    bytes: body.length,
+    bytes: state.storedBytes ?? body.length,
     keptAt,
     ...(rounds !== undefined && {
       writes: rounds.flatMap(({ writes }) => writes.map((write) => openWrite(write, code))),

@@ -53,6 +53,8 @@ interface Change {
 
 export class ClientLevels {
   readonly former: FormerSelections = new FormerSelections();
+  /** The last selection that each client has given up without the right to write. */
+  readonly #denied = new WeakMap<Client, string>();
   readonly #core: CoreEnvironment;
   readonly #environment: ClientLevelsEnvironment;
 
@@ -90,13 +92,15 @@ export class ClientLevels {
         return false;
       }
       this.#core.peers.selectors?.select(client, selection, true);
-      if (selections.groups.has(selection)) for (const rights of login.rights) rights.select(selection);
+      if (selections.groups.has(selection))
+        for (const rights of login.rights) rights.select(selection, this.#denied.get(client) === selection);
     }
     if (selections.prefixes.has(selection)) this.#tellPrefix(client, selection);
     return selections.groups.has(selection);
   }
 
   #deselect(client: Client, selection: string): void {
+    if (!allows(client.levels.get(selection) ?? "none", "write")) this.#denied.set(client, selection);
     if (client.selections.prefixes.has(selection)) this.#environment.lookups?.prefixes(client);
     this.#core.peers.selectors?.select(client, selection, false);
     for (const rights of client.login.rights) rights.deselect(selection);

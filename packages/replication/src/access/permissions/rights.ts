@@ -61,6 +61,8 @@ export class Rights {
   readonly #wanted = new Set<string>();
   /** The queue, with the serial of each group's last failed batch and the size of its next part, 0 if it is isolated. */
   readonly #failed = new Map<string, { readonly serial: number; size: number }>();
+  /** See `select`. Each recheck that begins later ends the wait, so frequent ones cannot prolong it. */
+  readonly #repeated = new Set<string>();
   readonly #calls = new Set<Call>();
   #lastSerial = 0;
   /** The serial before the last halving. Only a later call leads to the next, or parts would multiply before they end. */
@@ -113,13 +115,16 @@ export class Rights {
     }
   }
 
-  select(key: string): void {
+  /** `isRepeated`: the client asks again after a write, which may have caused a recheck. The decision then waits for that. */
+  select(key: string, isRepeated = false): void {
+    if (isRepeated && this.isRechecking) this.#repeated.add(key);
     if (this.levelOf(key) === undefined) this.#wanted.add(key);
   }
 
   deselect(key: string): void {
     for (const { open } of this.#calls) open.delete(key);
     this.#decided.delete(key);
+    this.#repeated.delete(key);
     this.#wanted.delete(key);
     this.#failed.delete(key);
   }
@@ -163,7 +168,9 @@ export class Rights {
     const credential = this.#credential;
     this.#prefixes = [];
     this.#identifying = "yes";
+    const repeated = [...this.#repeated];
     this.#environment.identify(credential.text, (identity) => {
+      for (const key of repeated) this.#repeated.delete(key);
       this.#identifying = identity === "unavailable" ? "failed" : "no";
       const isRenewed = credential !== this.#credential;
       // Either this answer or that of the renewal may be the older one.
@@ -237,7 +244,8 @@ export class Rights {
         else if (isNews && other.open.delete(key)) this.#wanted.add(key);
       // A call that began before the failed batch may have missed its recheck.
       if (serial > (this.#failed.get(key)?.serial ?? 0)) this.#failed.delete(key);
-      if (!defers(level) || this.#decided.has(key)) this.#decided.set(key, level);
+      const waits = defers(level) || (this.#repeated.has(key) && this.isRechecking);
+      if (!waits || this.#decided.has(key)) this.#decided.set(key, level);
     }
     // If an isolated group has recovered, the others probably have too.
     if (kind.endsWith("isolated")) for (const each of this.#failed.values()) each.size ||= half(this.#failed.size);

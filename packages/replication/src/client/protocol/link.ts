@@ -37,6 +37,7 @@ import { Retention } from "./writes/retention.ts";
 import type { Commit } from "../../core/lifecycle/commit-contents.ts";
 import { PartialMessages } from "../common/partial-messages.ts";
 import { ProvisionalWrites } from "../rebase/provisional-writes.ts";
+import { DoubtedLevels } from "./writes/doubted-levels.ts";
 import { clientSections } from "./sections.ts";
 import type { ClientCore } from "./client-core.ts";
 import { ServerClock } from "./server-clock.ts";
@@ -87,6 +88,7 @@ export class ServerLink implements CoreRole {
   declare readonly retention: Retention;
   readonly #greeting: Greeting;
   readonly #closed: ClosedGroups;
+  readonly #doubted: DoubtedLevels;
   readonly #downloads = new PartialMessages();
   #server: Peer | undefined;
   /** What the server has said of selected groups under the present credentials. */
@@ -138,11 +140,13 @@ export class ServerLink implements CoreRole {
       outbox: this.outbox,
       clock: this.clock,
       retention: this.retention,
+      isUnserved: (key) => this.#answers.get(key) === "unavailable",
       answering: (key) =>
         this.credentials.isAccepted && !this.writes.authors.expectsLogin && this.#isAnswered(key)
           ? this.#server
           : undefined,
     });
+    this.#doubted = new DoubtedLevels(this.writes.doubts);
     this.#greeting = new Greeting(core);
     this.#closed = new ClosedGroups(core, {
       outbox: this.outbox,
@@ -159,10 +163,11 @@ export class ServerLink implements CoreRole {
         (environment.levels.get(key) === "none" && !this.#isRefilling(key)) || this.#answers.get(key) === "unavailable",
       withholds: (group) => this.writes.hidesEpoch(group) || (!group.handles && this.#closed.asked.has(group.key)),
       equal: (group) => this.writes.onEqual(group),
-      confirmed: (group, run) => this.retention.confirmed(group, run),
+      confirmed: (group, run) => this.writes.confirmed(group, run),
       keeps: (key) => this.#keeps(key),
       released: (key) => {
         this.#answers.delete(key);
+        this.#doubted.release(key);
         if (!core.groups.has(key)) environment.levels.set(key, undefined);
       },
     });
@@ -348,6 +353,7 @@ export class ServerLink implements CoreRole {
     server.fragmentBytes = CLIENT_FRAGMENT_BYTES;
     this.#heard = 0;
     this.#answers.clear();
+    this.#doubted.restart();
     this.#greeting.linkUp(server);
     this.credentials.linkUp(server, this.writes.authors.hasUnknownClaim);
     this.#downloads.linkUp(server, this.#core.now());
@@ -446,6 +452,8 @@ export class ServerLink implements CoreRole {
       const group = this.#core.groups.get(message.group.key);
       if (group === undefined) return false;
       if (this.#isAnswered(group.key)) return this.writes.onAnswer(server, group, message);
+      // It may have copies of unconfirmed writes. The group is requested again when its level counts.
+      if (this.#doubted.has(group.key)) return true;
       // Below a prefix a group has no level of its own, which the retries need.
       const isLacking = message.group.epoch <= group.epoch && !message.vector.includes(group.vector);
       if (isLacking && this.#core.selection.replicates(group.key)) this.writes.onLack(server, group, message);
@@ -507,7 +515,7 @@ export class ServerLink implements CoreRole {
   }
 
   #forgetAnswers(server: Peer): void {
-    for (const key of this.#answers.keys()) server.unanswered.add(key);
+    for (const key of [...this.#answers.keys(), ...this.#doubted.restart()]) server.unanswered.add(key);
     this.#answers.clear();
   }
 
@@ -547,6 +555,7 @@ export class ServerLink implements CoreRole {
       return group && this.writes.onRefused(server, group);
     }
     this.writes.uploads.bundles.onAccess(key, level);
+    if (level === "unselected") this.#doubted.forgotten(key);
     const isSingle = selection.selections.groups.has(key) || !isPrefix(key);
     // No rule covers this group below a prefix, so it needs a decision.
     if (level === "unselected" && isSingle && selection.selections.covers(key) && selection.add(key))
@@ -557,7 +566,21 @@ export class ServerLink implements CoreRole {
     if (level === "unselected") return;
     if (level === "unavailable" || level === "full") return this.#onUnavailable(key, isSingle);
     if (!isSingle) return this.#fallBehind();
-    this.#onLevel(server, key, level, wasAsked);
+    const accept = (): void => this.#onLevel(server, key, level, wasAsked);
+    // A permission may follow from an earlier write that is still on its way. A later change of the level is a revocation.
+    const refused = (level === "none" || level === "read") && !this.#isAnswered(key) ? groups.get(key) : undefined;
+    if (refused === undefined) return accept();
+    const decide = (): void => {
+      if (!this.writes.expectsToSend(refused) || !this.#doubted.hold(refused, accept)) accept();
+    };
+    const mayOwe = refused.hasJournalTail && refused.isLoading && refused.failure === undefined;
+    if (!mayOwe || this.#environment.levels.get(key) === level) return decide();
+    // If the journal cannot be read, the selection is repeated.
+    server.unanswered.add(key);
+    const isCurrent = this.#doubted.defer(refused);
+    this.#core.load(refused, () => {
+      if (isCurrent() && this.#server === server && server.unanswered.delete(key)) decide();
+    });
   }
 
   /** The server has decided about one selected group. `wasAsked`: this answers a selection, and is no later change. */
@@ -567,6 +590,7 @@ export class ServerLink implements CoreRole {
     const isNew = this.#answers.get(key) !== level;
     const wasExcluded = !this.#core.selection.replicates(key);
     this.#answers.set(key, level);
+    this.#doubted.release(key);
     if (level !== "none" && group !== undefined && this.#mustRefill(group)) {
       this.#refilling.add(key);
       if (isNew) antiEntropy.ask(server, group);
@@ -608,6 +632,7 @@ export class ServerLink implements CoreRole {
   #onUnavailable(key: string, isSingle: boolean): void {
     if (this.#answers.get(key) === "unavailable") return;
     this.#answers.set(key, "unavailable");
+    this.#doubted.release(key);
     if (key !== "t") this.#client.unserved?.(domainOf(decodeGroupKey(isSingle ? key : `${key}!`)));
     this.#environment.endProbes(key);
     const what = isSingle ? `group ${formatGroupId(decodeGroupKey(key))}` : "a pinned id";
@@ -652,6 +677,7 @@ export class ServerLink implements CoreRole {
     if (server !== undefined) this.writes.uploads.flush(server);
     this.outbox.flush();
     if (server === undefined) return;
+    if (this.credentials.status === "accepted" && this.writes.doubts.review(server)) this.#environment.wake();
     for (const key of this.#refilling) {
       const group = this.#core.groups.get(key);
       if (group?.phase !== "active" || group.isCompared) this.#endRefill(server, key);
@@ -697,6 +723,7 @@ export class ServerLink implements CoreRole {
     const server = this.#server;
     if (server === undefined || this.credentials.status !== "accepted") return;
     this.#closed.tick(server);
+    this.#doubted.tick(server);
     for (const [key, answer] of this.#answers) if (answer === "unavailable") server.unanswered.add(key);
     if (server.unanswered.size === 0) this.#reselect = undefined;
     else if ((this.#reselect ??= new Backoff(heartbeatMs, now)).take(now)) this.#core.selection.tick();

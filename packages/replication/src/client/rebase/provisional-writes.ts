@@ -60,7 +60,7 @@ export class ProvisionalWrites implements Provisional {
       owner.pipeline.note(note);
       environment.wake();
     }, environment.writeNow);
-    this.setAside = new SetAsideStates(owner.pipeline);
+    this.setAside = new SetAsideStates(owner.pipeline, () => owner.role.unacknowledgedMax === Infinity);
     this.#ofEngines = {
       sentBytesMax,
       noted: (key, event, note) => {
@@ -114,7 +114,8 @@ export class ProvisionalWrites implements Provisional {
     const { state, rebase, serial, movesAside, writes = [], keepsEdits, tellsWatchers } = replacement;
     const isSameEpoch = group.engine?.epoch === ref.epoch;
     const keep = (former: GroupSnapshot): void => {
-      if (movesAside) this.setAside.keepRound(group.key, former, writes, rebase, serial ?? table.nextSerial());
+      if (movesAside && group.engine)
+        this.setAside.keepRound(group.engine, former, writes, rebase, serial ?? table.nextSerial());
     };
     const fill = (next: ProvisionalEngine, former: GroupSnapshot | undefined): void => {
       if (state !== undefined) next.joinState(state);

@@ -18,6 +18,8 @@ export interface SetAsideWrite {
   readonly keys: readonly string[];
   /** The reason that a check has given, or another cause. */
   readonly reason: string;
+  /** True if the server has since accepted other values from this device for all that the write had assigned. */
+  readonly isCorrected?: boolean;
 }
 
 export interface StoredWrite extends SetAsideWrite {

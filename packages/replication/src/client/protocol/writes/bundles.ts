@@ -127,6 +127,14 @@ export class Bundles {
     );
   }
 
+  /** The keys of the groups that have parts which must travel with a group's oldest run. */
+  partnersOf(group: Group): string[] {
+    const [run] = group.engine?.ownRuns() ?? [];
+    const [parts, seen] = [run === undefined ? [] : [...this.#partsOf(group, run)], new Set()];
+    for (const part of parts) parts.push(...this.#tiedTo(part, new Set(), seen));
+    return parts.map(([key]) => key).filter((key) => key !== group.key);
+  }
+
   /** Whether a run may have to travel with all moves out of a deleted group. */
   isTied(group: Group, run: Run): boolean {
     const { notes } = this.#core;

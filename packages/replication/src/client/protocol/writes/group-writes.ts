@@ -20,6 +20,8 @@ export interface GroupWrites {
   obstacle?: string;
   /** Kept from a rebase until its runs are confirmed. */
   base?: KnownBase | undefined;
+  /** How many rebases of this backlog have kept refused writes; see `Doubts`. */
+  postponed?: number | undefined;
   /** The last measurement of a document at the size limit. */
   measured?: { readonly events: number; readonly bytes: number };
   /** Nothing is sent until it is stored. After a crash the former events would return, to be rebased again. */

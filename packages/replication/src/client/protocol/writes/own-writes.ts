@@ -28,6 +28,7 @@ import { Backoff } from "../backoff.ts";
 import { Authors } from "./authors.ts";
 import { confirmedVector, followsMissing } from "./confirmed-runs.ts";
 import { fitsNow, isWorthMerging } from "./condensed-documents.ts";
+import { Doubts } from "./doubts.ts";
 import { keepDeleted } from "../../rebase/deleted-writes.ts";
 import { type Plan, WriteRecords } from "./group-writes.ts";
 import { stateAt } from "./known-base.ts";
@@ -66,6 +67,8 @@ export interface OwnWritesLink {
   readonly retention: Retention;
   /** The server, once it has accepted the newest credentials and sent the group's level. */
   answering(key: string): Peer | undefined;
+  /** Whether the server has answered that it does not serve a group. */
+  isUnserved(key: string): boolean;
 }
 
 /** For so many comparison intervals, five minutes by default, a client waits for its server to get events that it lacks. */
@@ -87,6 +90,7 @@ export class OwnWrites {
   declare readonly epochs: OwnEpochs;
   declare readonly authors: Authors;
   declare readonly uploads: Uploads;
+  declare readonly doubts: Doubts;
   readonly records: WriteRecords = new WriteRecords();
   readonly #core: ClientCore;
   readonly #environment: OwnWritesEnvironment;
@@ -130,8 +134,10 @@ export class OwnWrites {
         if (server !== undefined && this.owes(group)) this.plan(server, group);
       },
     });
+    this.doubts = this.#createDoubts();
     this.uploads = new Uploads(core, {
       ...environment,
+      doubts: this.doubts,
       awaited: this.#awaited,
       sent: this.#sent,
       authors: this.authors,
@@ -158,6 +164,42 @@ export class OwnWrites {
     });
   }
 
+  #createDoubts(): Doubts {
+    const { table, syncIntervalMs } = this.#environment;
+    let unread: Group[] | undefined;
+    return new Doubts({
+      records: this.records,
+      patienceMs: LACKING_INTERVALS * syncIntervalMs,
+      now: () => this.#core.now(),
+      owing: () => [...table.active].filter(({ engine }) => engine?.unacknowledged.isEmpty === false),
+      isLoading: () => {
+        const { groups } = this.#core;
+        unread ??= [...groups.views()].flatMap(({ key, hasJournalTail }) => (hasJournalTail && groups.get(key)) || []);
+        unread = unread.filter((group) => group.hasJournalTail && group.isLoading && group.failure === undefined);
+        return unread.length > 0;
+      },
+      partnersOf: (group) => this.uploads.bundles.partnersOf(group),
+      isStuck: (group) =>
+        !this.expectsToSend(group) ||
+        this.#link.isUnserved(group.key) ||
+        this.#reported.has(group.engine?.ownRuns()[0] as Run) ||
+        this.uploads.bundles.withholds(group),
+    });
+  }
+
+  /** Whether the present user has unconfirmed writes that the last known level allows. */
+  expectsToSend(group: Group): boolean {
+    const runs = this.#mayWrite(group) ? group.engine?.ownRuns() : undefined;
+    return runs?.some((run) => !this.authors.isForeignRun(group, run)) === true;
+  }
+
+  /** The server has an own run. */
+  confirmed(group: Group, run: Run): void {
+    this.#link.retention.confirmed(group, run);
+    this.doubts.confirmed(group, run);
+    this.#link.provisional.setAside.confirmed(group.key, run);
+  }
+
   #mayWrite({ key }: Group): boolean {
     return allows(this.#environment.levels.get(key) ?? "write", "write");
   }
@@ -165,6 +207,7 @@ export class OwnWrites {
   /** The server has accepted the newest credentials. Returns whether they are another user's than the last ones. */
   loggedIn(users: readonly string[] | undefined, expires: boolean): boolean {
     const hasChanged = this.authors.loggedIn(users, expires);
+    if (hasChanged) this.#link.provisional.setAside.corrections.clear();
     for (const group of this.#environment.table.active) {
       if (hasChanged) asProvisional(group.engine)?.dropHeldEdits();
       this.uploads.resume(group);
@@ -270,6 +313,7 @@ export class OwnWrites {
       isLacking: this.isLacking(group),
       isAltered: known?.isAltered === true,
       isKeyless: engine?.isKeyless === true && !group.isEmpty,
+      isInDoubt: this.doubts.isWaiting(group),
       plan: plan === undefined ? "none" : plan.fence?.server === server ? "fenced" : "unfenced",
     };
   }
@@ -393,11 +437,24 @@ export class OwnWrites {
   onRefusal(server: Peer, group: Group, refusal: Refusal): void {
     this.#lastRefusal = refusal;
     if (refusal.epoch !== group.epoch || !group.vector.covers(refusal.actor, refusal.seq)) return;
+    if (refusal.cause === "invalid") this.#doubt(group, refusal);
     if (refusal.cause === "unavailable")
       this.uploads.bundles.obstruct(group.key, (this.records.of(group).obstacle = refusal.reason));
     if (refusal.cause !== "unavailable") this.plan(server, group, refusal);
     else if (fitsNow(group, this.records.of(group), refusal.bytesMax)) this.plan(server, group, refusal);
     else if (this.#reportWaiting(group, refusal.reason)) this.#link.client.unserved?.(group.domain);
+  }
+
+  #doubt(group: Group, refusal: Refusal): void {
+    const accept = (server: Peer): void => {
+      if (this.#link.answering(group.key) === server) this.advance(server, group);
+    };
+    const askAgain = (server: Peer): void => {
+      // Any other reason for the plan shows again when the writes are sent.
+      this.records.of(group).plan = undefined;
+      accept(server);
+    };
+    this.doubts.refused(group, refusal, { accept, askAgain });
   }
 
   /** The server has refused an event or an epoch. A released server does not say which, nor why. */
@@ -655,7 +712,7 @@ export class OwnWrites {
     // The server may have accepted only the first events of a run.
     for (const run of state !== undefined && isSameGroup(group, ref) ? (group.engine?.ownRuns() ?? []) : []) {
       const accepted = prefixOf(run, state?.vector.get(run.actor) ?? 0);
-      if (accepted !== undefined) this.#link.retention.confirmed(group, accepted);
+      if (accepted !== undefined) this.confirmed(group, accepted);
     }
     const replacing = {
       ref,
@@ -672,6 +729,7 @@ export class OwnWrites {
     record.base = isPlain && state !== undefined && rebase !== undefined ? { state, runs: rebase.runs } : undefined;
     record.plan = undefined;
     this.#lost.forget(group);
+    this.doubts.replaced(group);
     const progress: { isStored: boolean } = (record.replacement = { isStored: false });
     this.#replacements.replace(group, replacing, () => {
       progress.isStored = true;
@@ -708,9 +766,8 @@ export class OwnWrites {
         this.#core.notes.confirm(group, new VersionVector(deleted.vector));
     });
     this.#link.retention.runs.sweep((group) => this.isLacking(group), forgottenAt, now);
-    for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = undefined;
-    const { shared } = this.#link.provisional.setAside;
-    for (const key of shared.keys()) if (isSettled(key)) shared.delete(key);
+    for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = record.postponed = undefined;
+    this.#link.provisional.setAside.sweep(isSettled, (key) => groupOf(key)?.phase === "active");
     this.records.sweep((key) => groupOf(key)?.phase === "active");
     this.#link.outbox.sweep(groupOf);
   }

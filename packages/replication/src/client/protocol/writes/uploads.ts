@@ -14,6 +14,7 @@ import type { ClientCore } from "../client-core.ts";
 import type { Authors } from "./authors.ts";
 import { type Bundle, Bundles, type BundlesEnvironment } from "./bundles.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
+import type { Doubts } from "./doubts.ts";
 import { ResumableRuns } from "./resumable-runs.ts";
 import type { SentEvents } from "./sent-events.ts";
 import type { ServerClock } from "../server-clock.ts";
@@ -31,6 +32,7 @@ export interface UploadsEnvironment
   readonly sent: SentEvents;
   readonly authors: Authors;
   readonly clock: ServerClock;
+  readonly doubts: Doubts;
   random(): number;
   wake(): void;
   /** The server, if writes to the group may go to it now. */
@@ -241,6 +243,7 @@ export class Uploads {
         this.#due.delete(group);
         this.resume(group);
       }
+      this.#environment.doubts.sent(group, run);
       const wants = this.#environment.awaited.wantedFor(group, run);
       parts.push({ kind: "events", group: refOf(group), repaired: false, wants, run: run.bytes });
     });

@@ -1,0 +1,107 @@
+// What unsent and refused writes cost on a device, and when they keep it from signing out.
+import { createHash } from "node:crypto";
+import { createClient, eraseClient, lwwMap, memoryStorage } from "coppice";
+import { SimulatedDisk } from "coppice/testing";
+import { expect, it } from "vitest";
+import { sleep } from "../simulation/fleet/virtual-time.ts";
+import { SERVER, onSite } from "./site.ts";
+
+const noise = (seed: number, outputLength: number): Buffer =>
+  createHash("shake256", { outputLength }).update(String(seed)).digest();
+
+function writtenTo({ history }: SimulatedDisk): number {
+  return history.flatMap(({ ops }) => ops).reduce((sum, op) => sum + ("value" in op ? op.value.length : 0), 0);
+}
+
+it.for(["a guest", "an offline client"])("%s stores each write once", (who) =>
+  onSite(async (site) => {
+    const [disk, type] = [new SimulatedDisk(), lwwMap<Uint8Array>()];
+    site.disks.set("ann", disk);
+    site.types.push(type);
+    site.isOffline = true;
+    const start = async () =>
+      who === "a guest" ? await createClient({ storage: disk.backend() }) : (await site.open("ann")).node;
+    for (let save = 0; save < 60;) {
+      await using node = await start();
+      const replica = await node.open(["values", "v"], type);
+      do await replica.mutate((map) => map.set("draft", new Uint8Array(noise(save, 10_000))));
+      while (++save % 20 > 0);
+      await sleep(70_000);
+    }
+    expect(writtenTo(disk)).toBeGreaterThan(600_000);
+    expect(writtenTo(disk)).toBeLessThan(700_000);
+    let node = await start();
+    if (who !== "a guest") {
+      await site.serve();
+      await node.connect(SERVER);
+      expect(await site.rest()).toBe(true);
+      node = site.server.node;
+    }
+    expect((await node.open(["values", "v"], type)).value()["draft"]).toEqual(new Uint8Array(noise(59, 10_000)));
+  }),
+);
+
+it.for(["oldest", "newest"])(
+  "refused keystrokes share one copy of the table, also if the %s is removed first",
+  (first) =>
+    onSite(async (site) => {
+      await site.serve();
+      const rows = Array.from({ length: 200 }, (_, id) => ({
+        board: "home",
+        id: String(id),
+        title: noise(id, 50).toString("hex"),
+      }));
+      await site.server.cards.putAll(rows);
+      const { cards } = await site.open("ann");
+      await site.rest();
+      for (const id of ["1", "2", "3", "4"]) {
+        cards.update(["home", id], { title: "bad" });
+        await site.rest();
+      }
+      const { node } = await site.open("ann");
+      const states = await node.superseded();
+      expect(states.map(({ type, bytes }) => `${type} ${bytes < 2000}`)).toEqual([
+        "rowmap false",
+        "rowmap true",
+        "rowmap true",
+        "rowmap true",
+      ]);
+      for (const state of first === "oldest" ? states : states.toReversed()) {
+        const { id, epoch, serial } = state;
+        const { value } = (await node.readSuperseded(id, epoch, serial)) ?? {};
+        const expected = rows.map(({ title }, index) => (index === states.indexOf(state) + 1 ? "bad" : title));
+        expect(
+          Object.values(value as typeof rows)
+            .map(({ title }) => title)
+            .sort(),
+        ).toEqual(expected.sort());
+        await node.removeSuperseded(id, epoch, serial);
+      }
+      expect(await node.superseded()).toEqual([]);
+      const ofBase = site.disks
+        .get("ann")
+        ?.history.flatMap(({ ops }) => ops)
+        .filter((op) => "key" in op && op.key.startsWith("mb"));
+      expect(ofBase?.at(-1)?.op).toBe("del");
+    }),
+);
+
+it("a refused write keeps a client from being erased until its field is corrected", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "home", id: "a", title: "one" });
+    const { node, cards } = await site.open("ann", { storage: memoryStorage() });
+    await site.rest();
+    for (const changes of [{ title: "bad" }, { title: "bad" }, { other: 1 } as object]) {
+      cards.update(["home", "a"], changes);
+      await site.rest();
+      await expect(eraseClient(node)).rejects.toMatchObject({ code: "NOT_REPLICATED" });
+    }
+    cards.update(["home", "a"], { title: "two" });
+    await site.rest();
+    expect((await node.superseded()).flatMap(({ writes }) => writes)).toMatchObject([
+      { isCorrected: true },
+      { isCorrected: true },
+    ]);
+    await eraseClient(node);
+  }));
