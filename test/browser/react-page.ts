@@ -1,8 +1,8 @@
 /// <reference lib="dom" />
 /** A form whose inputs are bound to a replica and to a row, as applications bind them. */
-import { type Node, createMemoryNetwork, createNode, lwwMap } from "coppice";
+import { type Node, createMemoryNetwork, createNode, createUndoManager, lwwMap } from "coppice";
 import { count, defineTable, openTable, unchecked } from "coppice/collections";
-import { usePresence, useQuery, useReplica, useRow } from "coppice/react";
+import { usePresence, useQuery, useReplica, useRow, useUndo } from "coppice/react";
 import { Project } from "docs/guides/react.md";
 import { type ChangeEvent, type ReactNode, createElement, useState } from "react";
 import { createRoot } from "react-dom/client";
@@ -49,6 +49,16 @@ const theirReplica = await there.open(["notes", "1"], notes);
 table.put({ id: "ann", name: "Ann", city: "Berlin" });
 replica.mutate((map) => map.set("title", "A title"));
 
+const history = createUndoManager(table);
+
+function Buttons(): ReactNode {
+  const { canUndo, canRedo } = useUndo(history);
+  return [
+    createElement("button", { key: "u", id: "undo", disabled: !canUndo, onClick: () => void history.undo() }),
+    createElement("button", { key: "r", id: "redo", disabled: !canRedo, onClick: () => void history.redo() }),
+  ];
+}
+
 let renders = 0;
 const size = table.query({}, count);
 
@@ -82,6 +92,8 @@ function Form(): ReactNode {
 
 const root = createRoot(document.body.appendChild(document.createElement("div")));
 root.render(createElement(Form));
+
+createRoot(document.body.appendChild(document.createElement("div"))).render(createElement(Buttons));
 
 const example = document.body.appendChild(document.createElement("div"));
 example.id = "example";

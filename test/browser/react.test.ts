@@ -33,6 +33,15 @@ describe.skipIf(executable === undefined)(name, () => {
 
   const text = async (id: string): Promise<string | null> => await page.textContent(`#${id}`);
 
+  it("the buttons of an undo manager follow its steps", async () => {
+    const enabled = (): Promise<boolean[]> => Promise.all([page.isEnabled("#undo"), page.isEnabled("#redo")]);
+    expect(await enabled()).toEqual([false, false]);
+    await page.fill("#name", "Anna");
+    await expect.poll(enabled).toEqual([true, false]);
+    await page.click("#undo");
+    await expect.poll(enabled).toEqual([false, true]);
+  });
+
   it.each([
     ["name", "Ann", "Axyznn"],
     ["title", "A title", "Axyz title"],

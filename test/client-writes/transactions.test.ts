@@ -80,14 +80,14 @@ async function rebase(site: Awaited<ReturnType<typeof start>>, board: string, ro
   await site.endsWith(row);
 }
 
-it.each(["p", "q"])("undoes no half of a move after a rebase of the board %s", async (board) => {
+it.each(["p", "q"])("undoes all of a move after a rebase of the board %s", async (board) => {
   await using site = await start();
   const manager = createUndoManager(site.table);
   site.move("p", "q");
   await site.endsWith("q.x=5");
   await rebase(site, board, "q.x=5");
-  expect(await manager.undo()).toBeUndefined();
-  await site.endsWith("q.x=5");
+  await manager.undo();
+  await site.endsWith("p.x=5");
 });
 
 it("undoes no earlier move of a row whose last move is forgotten", async () => {
@@ -96,7 +96,8 @@ it("undoes no earlier move of a row whose last move is forgotten", async () => {
   site.move("p", "q");
   site.move("q", "r");
   await site.endsWith("r.x=5");
-  await rebase(site, "r", "r.x=5");
+  void site.table.update(["r", "x"], { title: "bad" });
+  await site.endsWith("r.x=5");
   expect(await manager.undo()).toBeUndefined();
   await site.endsWith("r.x=5");
 });

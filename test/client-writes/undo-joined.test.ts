@@ -47,16 +47,8 @@ it.for(cases)(
       await history.undo();
       await history.undo();
       await site.rest();
-      const written: Record<string, string[]> = {
-        before: [],
-        between: [first === "put" ? target.board : "p"],
-        after: ["p", target.board],
-      };
-      const isDropped = isJoined || written[when]?.includes(board);
       const rows = [...site.server.cards.rows()].filter(({ id }) => id !== "other");
-      expect(rows.map((row) => `${row.board}.${row.id}=${row.title}`).join(" ")).toBe(
-        isDropped ? moved : "p.x=A q.x=B",
-      );
+      expect(rows.map((row) => `${row.board}.${row.id}=${row.title}`).join(" ")).toBe(isJoined ? moved : "p.x=A q.x=B");
     }),
 );
 

@@ -81,6 +81,7 @@ export type { SupersededContent, SupersededGroup } from "./replica/superseded.ts
 export type { WaitOptions } from "./waiting.ts";
 export { Acknowledged } from "./replica/acknowledged.ts";
 export type { AckLevel, MutateOptions, Write } from "./replica/write.ts";
+export type { UndoSubscription } from "./replica/undo-watchers.ts";
 export { type UndoManager, createUndoManager } from "./replica/undo-manager.ts";
 export { type ShareLink, parseShareLink } from "./access/share-link.ts";
 export type { NewShare, Share, ShareOptions } from "./access/shares.ts";

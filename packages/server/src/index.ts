@@ -240,6 +240,7 @@ export {
   type TransportEvents,
   type User,
   type UndoManager,
+  type UndoSubscription,
   type Verdict,
   type VerificationReport,
   type WaitOptions,

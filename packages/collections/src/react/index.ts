@@ -17,6 +17,7 @@ import type { Query } from "../table/query.ts";
 
 export { useClient, useGroup, useTable } from "./open.ts";
 export { type DocumentProvider, useProvider } from "./provider.ts";
+export { type UndoState, useUndo } from "./undo.ts";
 
 /** The part of a table that `useRow` needs. */
 export interface RowsByKey<Row, Key> {

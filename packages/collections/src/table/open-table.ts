@@ -1,6 +1,6 @@
 // What programs do with an open table, without its types.
 import "@coppice/storage/dispose-symbols";
-import { isEqualValue } from "@coppice/crdt";
+import { copyRowFields, isEqualValue } from "@coppice/crdt";
 import { isPromise } from "@coppice/crdt/realm";
 import type { Layered, Level, Presence, SignalOptions } from "@coppice/replication";
 import {
@@ -34,6 +34,7 @@ import {
   type TableWrite,
   noteMergedValues,
   nothingWritten,
+  transact,
   transactByGroup,
   transactEach,
   writeRow,
@@ -222,6 +223,35 @@ export class OpenTable {
     const write = planUpdate(definition, stored, given, () => group.schemaVersion);
     checkSameKey(definition, key, write.row);
     return writeOne(this.#author, group, text, write);
+  }
+
+  move(fromKey: unknown, toKey: unknown): TableWrite<AnyRow> {
+    const store = this.#store;
+    const { definition } = store;
+    const { group, held, stored, text } = this.#find(fromKey);
+    if (keyText(definition, toKey) === text) return nothingWritten([group], held);
+    const parts = (definition.isKeyList ? toKey : [toKey]) as readonly unknown[];
+    const keyed = Object.fromEntries(definition.keyFields.map((field, index) => [field, parts[index]]));
+    const { row } = planUpdate(definition, stored, keyed, () => group.schemaVersion);
+    const toText = rowKeyText(definition, row);
+    const target = store.groupOfRow(toText, row);
+    if (target.stored(toText) !== undefined) {
+      const message = `the table ${this.name} has a row ${JSON.stringify(toKey)} already: delete it first, or choose another key`;
+      throw new CollectionError("NOT_UNIQUE", message);
+    }
+    const writeFields = group.replica.read((view) => copyRowFields(view, text, definition.fields));
+    const insert = (mutator: GroupMutator): void => {
+      // Merged fields may have outlived a row that was deleted under this key.
+      if (copyRowFields(mutator, toText, definition.fields) !== undefined) mutator.delete(toText);
+      storeRow(target, mutator, toText, { row, filled: undefined, merged: undefined }, false);
+      if (writeFields !== undefined || definition.fieldNames.length > 0) noteMergedValues();
+      writeFields?.(mutator, toText);
+      checkUnique(store.rows, toText, target.show(mutator, toText), held);
+    };
+    return transact(() => {
+      void this.delete(fromKey);
+      return writeRow(this.#author, target, toText, false, insert, theRow);
+    });
   }
 
   /** A row to be changed, as its group has it by now. Throws `NOT_FOUND`. */

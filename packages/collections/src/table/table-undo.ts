@@ -1,7 +1,7 @@
 // Undo and redo of what is written through one table handle, across its partitions.
 import "@coppice/storage/dispose-symbols";
 import type { AnyCrdtType, UndoHistory, UndoStep } from "@coppice/crdt";
-import type { MutateOptions } from "@coppice/replication";
+import { type MutateOptions, type UndoSubscription, watchKeys } from "@coppice/replication";
 import type { CreateHistory } from "@coppice/replication/internal";
 import { keyOfText } from "../order/row-key.ts";
 import { notesLoads } from "./load-source.ts";
@@ -50,14 +50,14 @@ export class TableUndo implements TableUndoManager<unknown> {
   /** The handle writes as this author until the manager is closed. */
   readonly author: Author;
   readonly #store: TableStore;
-  readonly #history: UndoHistory<AnyCrdtType, TableGroup>;
+  readonly #history: UndoHistory<AnyCrdtType, TableGroup> & UndoSubscription;
   readonly #types = new Map<TableGroup, AnyCrdtType>();
   readonly #stops: (() => void)[];
 
   constructor(store: TableStore, createHistory: CreateHistory, onClose: () => void) {
     this.#store = store;
     const eventsOf = notesLoads(store) ? (group: TableGroup): number => group.events : undefined;
-    this.#history = createHistory(store.definition.type, openTransaction, eventsOf);
+    this.#history = createHistory(store.definition.type, openTransaction, store.rows.report, eventsOf);
     this.#stops = [onClose];
     // The rest of a transaction might be half of a move.
     const begun = begunTransaction();
@@ -81,6 +81,8 @@ export class TableUndo implements TableUndoManager<unknown> {
       group.replica.onDelete(forget),
       group.replica.onAccess((level) => (level === "none" ? forget() : undefined)),
     );
+    // A rebase shows as a change of the group.
+    if (group.isJudged) this.#stops.push(watchKeys(group.replica, () => this.#history.changed()));
     const type = this.#history.typeFor(group);
     this.#types.set(group, type);
     return type;
@@ -127,6 +129,10 @@ export class TableUndo implements TableUndoManager<unknown> {
   history(): ReturnType<TableUndoManager<unknown>["history"]> {
     const { undo, redo } = this.#history.steps();
     return { undo: undo.map((step) => this.#describe(step)), redo: redo.map((step) => this.#describe(step)) };
+  }
+
+  subscribe(fn: () => void): () => void {
+    return this.#history.subscribe(fn);
   }
 
   startStep(label?: string): void {

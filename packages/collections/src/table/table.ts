@@ -115,7 +115,7 @@ export interface Table<
 }
 
 /**
- * The result of {@link openTable}. The additional members refer to one group, so they throw `TypeError` if the table
+ * The result of {@link openTable}. `access`, `onAccess` and `presence` refer to one group, so they throw `TypeError` if the table
  * has partitions and was opened without `partition`.
  */
 export interface TableHandle<
@@ -126,6 +126,12 @@ export interface TableHandle<
   IndexName extends string = never,
   Last = unknown,
 > extends Table<Row, Input, Key, Fields, IndexName, Last> {
+  /**
+   * Moves a row to another key, and so perhaps to another partition, in one transaction. The row keeps all plain and
+   * merged fields, including those that this version does not declare. Throws `NOT_FOUND`, `NOT_UNIQUE` if `toKey` has a
+   * row, and as `put` does.
+   */
+  move(fromKey: Key, toKey: Key): TableWrite<Row>;
   /** The access level for the rows; see `Replica.access`. */
   readonly access: Level | undefined;
   /** Calls `fn` when {@link access} changes, and returns a function that unsubscribes. */

@@ -1,5 +1,7 @@
 // Operations that change this actor's part of a register or counter alone. They are in the format of `delta.ts`,
 // so every node applies them; only undo, loads and rebases make them.
+import type { Actor } from "../actor.ts";
+import type { KernelState } from "./state.ts";
 import { type Cursor, noteChange } from "./cursor.ts";
 import { keepForRollback, liveDots, setDots, writeGiven, writeRegister } from "./register.ts";
 import { removeKey, writeRemoval } from "./removal.ts";
@@ -9,6 +11,14 @@ import type { Transaction } from "../type.ts";
 /** The state's index of the actor that writes through a cursor. */
 export function ownActor(at: Cursor): number {
   return at.state.own(at.transaction as Transaction);
+}
+
+/** The actors under which a writer with an undo history has written before the rebase that has made a state. */
+export const formerActors: WeakMap<KernelState, Set<Actor>> = new WeakMap();
+
+/** Whether an actor writes through a cursor, or has done so before a rebase. */
+export function isOwnActor(at: Cursor, actor: number): boolean {
+  return actor === ownActor(at) || formerActors.get(at.state)?.has(at.state.actors.name(actor)) === true;
 }
 
 export function dotsAt(at: Cursor): readonly RegisterDot[] {
@@ -34,13 +44,19 @@ export function remove(at: Cursor): void {
 }
 
 function dotsOfOthers(at: Cursor): RegisterDot[] {
-  return dotsAt(at).filter((dot) => dot.actor !== ownActor(at));
+  return dotsAt(at).filter((dot) => !isOwnActor(at, dot.actor));
+}
+
+function formerDots(at: Cursor): RegisterDot[] {
+  return dotsAt(at).filter(({ actor }) => actor !== ownActor(at) && isOwnActor(at, actor));
 }
 
 /** Writes into a register without overwriting the writes of others. */
 export function writeOwn(at: Cursor, value: unknown): void {
-  const others = dotsOfOthers(at);
-  if (others.length === 0) return writeRegister(at, value);
+  if (dotsOfOthers(at).length === 0) return writeRegister(at, value);
+  // A write replaces only that of its own actor.
+  if (formerDots(at).length > 0 && isRemovable(at)) removeOwn(at);
+  const others = dotsAt(at).filter((dot) => dot.actor !== ownActor(at));
   const { delta, seq, time } = at.begin();
   at.writePath(delta);
   // It names no overwritten dots.
@@ -53,7 +69,8 @@ export function removeOwn(at: Cursor): void {
   const others = dotsOfOthers(at);
   if (others.length === 0) return remove(at);
   const { delta, seq } = at.begin();
-  writeRemoval(at.parent ?? at, delta, at.key, new Map([[ownActor(at), seq]]), ownActor(at));
+  const removed = new Map(formerDots(at).map((dot) => [dot.actor, dot.seq])).set(ownActor(at), seq);
+  writeRemoval(at.parent ?? at, delta, at.key, removed, ownActor(at));
   // It cancels no counters.
   delta.uint(0);
   replaceDots(at, others);

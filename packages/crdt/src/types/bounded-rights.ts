@@ -36,7 +36,8 @@ export function holdersAt(cursor: Cursor): ReadonlyMap<Actor, number> {
   return new Map([...rights].filter(([, amount]) => amount !== 0));
 }
 
-function otherActor(key: string): Actor | undefined {
+/** The actor that the key of a transfer names. */
+export function otherActor(key: string): Actor | undefined {
   if (!key.startsWith(HANDED) && !key.startsWith(RECLAIMED)) return undefined;
   try {
     return parseActor(key.slice(1));

@@ -1,4 +1,5 @@
 // What is remembered of own operations so that they can be undone: one change for each register, counter or log entry.
+import type { Actor } from "../actor.ts";
 import { counterValue, findRow } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_BODY, SHAPE_COUNTER, SHAPE_LOG, SHAPE_REGISTER } from "../kernel/kinds.ts";
@@ -6,7 +7,7 @@ import { visibleEntries } from "../kernel/log.ts";
 import { dotsAt, ownActor } from "../kernel/own-operations.ts";
 import type { Recorder } from "../kernel/recorder.ts";
 import { liveDots } from "../kernel/register.ts";
-import { type CounterRow, type RegisterDot, type Store, type Stored, isAlive } from "../kernel/store.ts";
+import { type CounterRow, type RegisterDot, type Store, type Stored, isAlive, isLiveRow } from "../kernel/store.ts";
 import type { Transaction } from "../type.ts";
 import { type Grant, readGrant } from "../types/capped-counter.ts";
 import { CAPPED } from "../types/capped-format.ts";
@@ -26,16 +27,23 @@ export interface Increment {
   readonly wasAlive: boolean;
   /** The own event that holds the amount: a later one once an undo has written the counter again. */
   seq: number;
+  /** The actor of that event, once a rebase has given the writer another one. */
+  actor?: Actor | undefined;
 }
 
-export interface CounterRemoval {
+export interface Removal {
+  /** The events that may have written what was removed, each from `first` to `seq`. Its undo must not bring back a refused one. */
+  readonly sources?: readonly { readonly actor: Actor; readonly seq: number; readonly first?: number }[];
+}
+
+export interface CounterRemoval extends Removal {
   readonly what: "counter removed";
   readonly at: Cursor;
   readonly amount: number;
   readonly ownRow: CounterRow | undefined;
 }
 
-export interface LogChange {
+export interface LogChange extends Removal {
   readonly what: "appended" | "entry removed";
   readonly at: Cursor;
   readonly value: Stored;
@@ -98,9 +106,13 @@ export class ChangeRecorder implements Recorder {
       this.add({ what: "register", at, before: liveDots(store), after: [] });
     } else if (store.shape === SHAPE_COUNTER) {
       const row = findRow(store, ownActor(at));
-      this.add({ what: "counter removed", at, amount: counterValue(store), ownRow: row && { ...row } });
+      const sources = store.rows
+        .filter(isLiveRow)
+        .map(({ actor, start, last }) => ({ actor: at.state.actors.name(actor), first: start, seq: last }));
+      this.add({ what: "counter removed", at, sources, amount: counterValue(store), ownRow: row && { ...row } });
     } else if (store.shape === SHAPE_LOG) {
-      for (const { value } of visibleEntries(store).toReversed()) this.add({ what: "entry removed", at, value });
+      for (const { actor, seq, value } of visibleEntries(store).toReversed())
+        this.add({ what: "entry removed", at, value, sources: [{ actor: at.state.actors.name(actor), seq }] });
     } else if (isBody(at.parent, CAPPED)) {
       const grant = readGrant(store);
       if (grant !== undefined) this.add({ what: "grant removed", at, grant });

@@ -1,4 +1,6 @@
 // Finds the rows that the undo of a step leaves whole: new ones whose merged fields others have changed, and those that have taken a key.
+import type { Actor } from "../actor.ts";
+import type { CarryOver } from "./carry-over.ts";
 import { counterValue } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_MAP, SHAPE_COUNTER, SHAPE_MAP } from "../kernel/kinds.ts";
@@ -17,6 +19,23 @@ const RANGES_MAX = 10_000;
 export class OwnEvents {
   /** The first and last sequence number of each range. The oldest are dropped, and then count as those of others. */
   readonly #ranges: [number, number][] = [];
+  /** Those from before a rebase. */
+  readonly former: Map<Actor, OwnEvents> = new Map();
+
+  /** The same events after a rebase. `actor` has written those since the last one. */
+  carriedOver(actor: Actor | undefined, carry: CarryOver): OwnEvents {
+    const next = new OwnEvents();
+    for (const [writer, events] of [...this.former, ...(actor === undefined ? [] : [[actor, this] as const])])
+      for (const [first, last] of events.#ranges)
+        for (let seq = first; seq <= last; seq++) {
+          const found = carry.own({ actor: writer, seq });
+          if (found === undefined) continue;
+          const own = next.former.get(found.actor) ?? new OwnEvents();
+          next.former.set(found.actor, own);
+          own.add(found.seq);
+        }
+    return next;
+  }
 
   /** Returns a function that takes a new event back. */
   add(seq: number): (() => void) | undefined {
@@ -38,12 +57,17 @@ function fieldsOf(row: Cursor): Cursor {
 }
 
 /** The insertions of the rows whose merged fields others have changed. */
-export function changedRows(insertions: readonly Change[], changes: readonly Change[], own: OwnEvents): Change[] {
+export function changedRows(
+  insertions: readonly Change[],
+  changes: readonly Change[],
+  own: OwnEvents,
+  root: Cursor,
+): Change[] {
   if (insertions.length === 0) return [];
   const [reduced, sums] = [mapsWithRemovals(changes), sumsOf(changes)];
   const isChanged = (row: Cursor): boolean => {
     const [at, fields] = [fieldsOf(row), mapAt(fieldsOf(row))];
-    return reduced.has(pathOf(at)) || hasForeignWrites(fields, ownActor(row), own) || isRecounted(at, sums);
+    return reduced.has(pathOf(at)) || hasForeignWrites(fields, root, own) || isRecounted(at, sums);
   };
   return insertions.filter(({ at }) => isChanged(at));
 }
@@ -100,10 +124,12 @@ function mapsWithRemovals(changes: readonly Change[]): Set<string> {
   return paths;
 }
 
-function hasForeignWrites(fields: MapStore | undefined, actor: number, own: OwnEvents): boolean {
+function hasForeignWrites(fields: MapStore | undefined, root: Cursor, own: OwnEvents): boolean {
   if (fields === undefined) return false;
   let isFound = false;
-  const check = (writer: number, seq: number): void => void (isFound ||= writer !== actor || !own.has(seq));
+  const isOwn = (writer: number, seq: number): boolean =>
+    (writer === ownActor(root) && own.has(seq)) || own.former.get(root.state.actors.name(writer))?.has(seq) === true;
+  const check = (writer: number, seq: number): void => void (isFound ||= !isOwn(writer, seq));
   walk(fields, {
     count() {},
     child() {},

@@ -1,21 +1,20 @@
 // Undoes a change of a register: of a plain one, and of those that rows, trees, lists and schemas are made of.
 import type { Cursor } from "../kernel/cursor.ts";
-import { KIND_DWFLAG, KIND_EWFLAG, KIND_LWW, KIND_MVREGISTER, KIND_TREE } from "../kernel/kinds.ts";
+import { KIND_LWW, KIND_MVREGISTER, KIND_TREE } from "../kernel/kinds.ts";
 import { liveKeys, mapAt } from "../kernel/map-view.ts";
-import { endPosition } from "../kernel/position.ts";
-import { dotsAt, isRemovable, ownActor, remove, removeOwn, writeOwn } from "../kernel/own-operations.ts";
+import { dotsAt, isOwnActor, isRemovable, remove, removeOwn, writeOwn } from "../kernel/own-operations.ts";
 import { UNDONE } from "../kernel/recorder.ts";
 import { reveal } from "../kernel/register.ts";
 import type { RegisterDot } from "../kernel/store.ts";
 import { ANCHOR, EXISTS, LIST } from "../list/list-format.ts";
 import { ListOrder } from "../list/list-order.ts";
-import { valuesOf } from "../types/mv-register.ts";
 import { type RowMapMutator, type StoredRow, filledFields, mergedRow } from "../types/row-map.ts";
 import { STAMP } from "../types/schema-stamp.ts";
 import { PARENT, VALUE } from "../types/tree-format.ts";
 import type { Value } from "../value.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { type RegisterChange, isBody } from "./changes.ts";
+import { allValues, meaning, restored } from "./register-values.ts";
 
 export function isStamp(at: Cursor): boolean {
   return at.key === STAMP && at.kind === KIND_MVREGISTER;
@@ -29,7 +28,8 @@ export function isMarker(at: Cursor): boolean {
 function without(dots: readonly RegisterDot[], known: readonly RegisterDot[]): RegisterDot[] {
   return dots.filter(
     ({ actor, seq, value }) =>
-      value !== UNDONE && !known.some((dot) => dot.actor === actor && dot.seq === seq && dot.value === value),
+      value !== UNDONE &&
+      !known.some((dot) => dot.actor === actor && dot.seq === seq && isEqualValue(reveal(dot.value), reveal(value))),
   );
 }
 
@@ -40,7 +40,7 @@ function without(dots: readonly RegisterDot[], known: readonly RegisterDot[]): R
  * @param showsAll whether it is read as an `mvRegister`
  */
 export function revertRegister(at: Cursor, { before, after }: RegisterChange, showsAll: boolean): void {
-  const isOwn = (dot: RegisterDot): boolean => dot.actor === ownActor(at);
+  const isOwn = (dot: RegisterDot): boolean => isOwnActor(at, dot.actor);
   const now = dotsAt(at);
   const [written, own] = [after.find(isOwn), now.find(isOwn)];
   const replaced = without(
@@ -68,7 +68,7 @@ function erase(at: Cursor): void {
   if (parent?.parent?.kind === KIND_TREE && dotsAt(at).length === 1) {
     // A node that somebody else has moved or written stays whole.
     const other = dotsAt(parent.child(at.key === PARENT ? VALUE : PARENT, KIND_LWW));
-    if (other.some((dot) => dot.actor !== ownActor(at))) return;
+    if (other.some((dot) => !isOwnActor(at, dot.actor))) return;
   }
   if (isRemovable(at)) removeOwn(at);
   else if (isBody(parent, LIST) && at.kind === KIND_LWW) remove(at);
@@ -87,36 +87,6 @@ export function removeIfUnused(at: Cursor): void {
   else if (isBody(parent, LIST) && ListOrder.of(map).length === 0) remove(parent);
 }
 
-function allValues(dots: readonly RegisterDot[]): unknown {
-  const values = valuesOf(dots);
-  return values.length === 1 ? values[0] : [UNDONE, ...values];
-}
-
-/** The one value that reads as these writes do together. */
-function restored(at: Cursor, dots: readonly RegisterDot[]): unknown {
-  if (at.kind === KIND_EWFLAG) return dots.some((dot) => dot.value === true);
-  if (at.kind === KIND_DWFLAG) return dots.every((dot) => dot.value === true);
-  const top = dots[0] as RegisterDot;
-  const place = placement(at, top);
-  if (place === undefined) return reveal(top.value);
-  // Should the move back close a cycle, the node stays where it is.
-  return [place.parent, placement(at, dotsAt(at)[0])?.parent ?? place.from, place.position];
-}
-
-/** What a write says, apart from what differs when it is restored. */
-function meaning(at: Cursor, dot: RegisterDot): unknown {
-  const place = placement(at, dot);
-  return place === undefined ? reveal(dot.value) : [place.parent, place.position];
-}
-
-/** Where a write puts a node of a tree, with a position that does not depend on the time of the write. */
-function placement(at: Cursor, dot?: RegisterDot): { parent: unknown; from: unknown; position: unknown } | undefined {
-  if (at.key !== PARENT || at.parent?.parent?.kind !== KIND_TREE || !Array.isArray(dot?.value)) return undefined;
-  const [parent = "", from = "", position = 0] = dot.value as readonly unknown[];
-  const isAtEnd = Number.isSafeInteger(position);
-  return { parent, from, position: isAtEnd ? endPosition(dot.time, position as number) : position };
-}
-
 /** Undoes a change of a row field by field: those that still hold what the change wrote. */
 export function revertRow(at: Cursor, change: RegisterChange, rows: RowMapMutator<unknown, unknown>): void {
   const dots = dotsAt(at);
@@ -125,7 +95,7 @@ export function revertRow(at: Cursor, change: RegisterChange, rows: RowMapMutato
     if (after === now && before !== undefined) rows.set(at.key, before);
     return;
   }
-  const others = dots.filter((dot) => dot.actor !== ownActor(at));
+  const others = dots.filter((dot) => !isOwnActor(at, dot.actor));
   // With what others wrote concurrently, and the change has hidden.
   const merged = mergedRow([...others, ...change.before]);
   if (merged === undefined) return isEqualValue(now, after) ? remove(at) : undefined;

@@ -5,7 +5,7 @@ import type { AnyNestableType } from "../kernel/kernel-type.ts";
 import { KIND_MAP, KIND_MVREGISTER, isSigned } from "../kernel/kinds.ts";
 import { appendToLog, hiding, visibleEntries } from "../kernel/log.ts";
 import { mapAt } from "../kernel/map-view.ts";
-import { dotsAt, isRemovable, ownActor, remove } from "../kernel/own-operations.ts";
+import { dotsAt, formerActors, isRemovable, ownActor, remove } from "../kernel/own-operations.ts";
 import { reveal } from "../kernel/register.ts";
 import { repeatRemoval } from "../kernel/removal.ts";
 import { type CounterRow, type CounterStore, type LogStore, isLiveRow } from "../kernel/store.ts";
@@ -106,9 +106,10 @@ export class Reverting {
       return what !== "repeated" && !isStamp(at) && !last.has(pathOf(row)) && dotsAt(row).length === 0;
     };
     const isTable = this.#root.type?.name === "rowmap";
-    this.hasMissedRow = changedRows(replacements, changes, this.#own).length > 0 || (isTable && changes.some(isOrphan));
+    this.hasMissedRow =
+      changedRows(replacements, changes, this.#own, this.root).length > 0 || (isTable && changes.some(isOrphan));
     return changesOf(
-      [...changedRows(insertions, changes, this.#own), ...[...last.values()].filter(isKeyTaken)],
+      [...changedRows(insertions, changes, this.#own, this.root), ...[...last.values()].filter(isKeyTaken)],
       changes,
     );
   }
@@ -147,7 +148,8 @@ export class Reverting {
       case "increment":
         return this.#revertIncrement(at, change);
       case "counter removed":
-        if (change.ownRow !== undefined) this.#carryOver(at, change.ownRow, this.#from);
+        if (change.ownRow !== undefined || formerActors.has(at.state))
+          this.#carryOver(at, change.ownRow, this.#from, true);
         return addToCounter(at, change.amount);
       case "appended":
         return this.#revertAppend(at, change);
@@ -161,28 +163,31 @@ export class Reverting {
     }
   }
 
-  #revertIncrement(at: Cursor, { amount, seq, wasAlive }: Increment): void {
+  #revertIncrement(at: Cursor, { amount, seq, wasAlive, actor }: Increment): void {
     const counter = at.find() as CounterStore | undefined;
-    const row = counter && findRow(counter, ownActor(at));
+    const row = counter && findRow(counter, actor === undefined ? ownActor(at) : at.state.actors.intern(actor));
     if (row === undefined || !counts(row, seq)) return;
     const isAll = row.total - row.baseline === amount && counter?.rows.filter(isLiveRow).length === 1;
     if (!wasAlive && isAll && isRemovable(at)) return remove(at);
     if (amount <= 0 || isSigned(at.kind)) return addToCounter(at, 0 - amount);
+    if (row.actor !== ownActor(at)) return;
     // A run that this event began has them already.
     if (row.start !== at.begin().seq) for (const stack of [this.#from, this.#to]) this.#carryOver(at, row, stack);
     lowerOwn(at, row, amount);
   }
 
-  /** The open event writes again what an own row counts: its increments are to be found there from now on. */
-  #carryOver(at: Cursor, row: CounterRow, stack: Stack): void {
+  /** The open event writes again what an own row counts: its increments are to be found there from now on. `isWhole`: so are those of former actors. */
+  #carryOver(at: Cursor, row: CounterRow | undefined, stack: Stack, isWhole = false): void {
     const transaction = at.begin();
     const byPath = this.#increments.get(stack) ?? incrementsByPath(stack);
     this.#increments.set(stack, byPath);
     for (const increment of byPath.get(pathOf(at)) ?? []) {
-      const { seq } = increment;
-      if (this.#reverted.has(increment) || !counts(row, seq)) continue;
-      transaction.onRollback(() => (increment.seq = seq));
+      const { seq, actor = transaction.actor } = increment;
+      const isCounted = actor === transaction.actor ? row !== undefined && counts(row, seq) : isWhole;
+      if (this.#reverted.has(increment) || !isCounted) continue;
+      transaction.onRollback(() => Object.assign(increment, { seq, actor }));
       increment.seq = transaction.seq;
+      increment.actor = transaction.actor;
       // Earlier ones, also of the same event, were removed before this one was made.
       if (!increment.wasAlive) return;
     }

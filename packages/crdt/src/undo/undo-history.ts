@@ -8,6 +8,7 @@ import { KIND_BODY } from "../kernel/kinds.ts";
 import type { Recorder } from "../kernel/recorder.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Transaction } from "../type.ts";
+import { CarryOver, type Successor, type Written } from "./carry-over.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
 import { TransactedRows, keysOf, mayMove, withoutRows } from "./moves.ts";
 import { OwnEvents } from "./new-rows.ts";
@@ -53,15 +54,15 @@ interface Writing {
 interface Bound {
   readonly state: KernelState;
   readonly transaction: Transaction;
-  readonly actor: Actor;
+  /** Undefined from a rebase until the next mutator. */
+  readonly actor: Actor | undefined;
   /** Replaced when the changes of the part are forgotten. */
   readonly events: OwnEvents;
 }
 
 /** The event that has made a change. */
-interface Origin {
+interface Origin extends Written {
   readonly events: OwnEvents;
-  readonly seq: number;
 }
 
 /**
@@ -74,6 +75,10 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   readonly type: Type;
   /** Reverts the changes of one part. Tables replace it. */
   revertPart = (reverting: Reverting, changes: readonly Change[], _part: Part): void => reverting.revert(changes);
+  /** Returns what has replaced the state of a part since the last call, if anything has. */
+  successorOf = (_part: Part): Successor | undefined => undefined;
+  /** Called when the steps may have changed, also within a transaction. */
+  changed = (): void => {};
   readonly #mergeMs: number;
   readonly #stepsMax: number;
   #undoable: Step[] = [];
@@ -120,9 +125,10 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     const kernel: { mutator(state: KernelState, transaction: Transaction, recorder: Recorder): unknown } = this.#plain;
     const mutator = (state: KernelState, transaction: Transaction): unknown => {
       const { actor } = transaction;
+      this.#follow(part);
       const bound = this.#bound.get(part);
       // Changes name the dots of one actor in one state.
-      if (state !== bound?.state || actor !== bound.actor) this.forget(part);
+      if (state !== bound?.state || actor !== (bound.actor ?? actor)) this.forget(part);
       this.#bound.set(part, { state, transaction, actor, events: this.#bound.get(part)?.events ?? new OwnEvents() });
       this.#parts.set(state, part);
       return kernel.mutator(state, transaction, recorder);
@@ -139,6 +145,50 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     if (bound === undefined) return;
     this.#bound.set(part, { ...bound, events: new OwnEvents() });
     this.#mayBeStale = true;
+    this.changed();
+  }
+
+  /** After a rebase, keeps the changes of a part that still count. */
+  #follow(part: Part | undefined): void {
+    const [successor, bound] = [this.successorOf(part as Part), this.#bound.get(part)];
+    if (successor === undefined || bound === undefined) return;
+    this.forget(part);
+    if (successor === "unrelated") return;
+    const carry = new CarryOver(
+      bound.state,
+      successor,
+      ({ actor, seq }) => actor === bound.actor && bound.events.has(seq),
+    );
+    const events = bound.events.carriedOver(bound.actor, carry);
+    this.#bound.set(part, { ...bound, state: carry.state, actor: undefined, events });
+    this.#parts.set(carry.state, part);
+    // A later change of a key may have recorded the values of a forgotten one. `#drop` takes the earlier changes.
+    const lost = new Set<string>();
+    for (const { changes } of [...this.#undoable, ...this.#redoable]) {
+      const own = changes.filter(({ at }) => at.state === bound.state);
+      const keys = keysOf(own);
+      const isCarried = (change: Change): boolean => {
+        const origin = this.#origins.get(change);
+        const event = origin?.events === bound.events ? carry.change(change, origin) : undefined;
+        if (event !== undefined) this.#origins.set(change, { events, actor: event.actor, seq: event.seq });
+        return event !== undefined;
+      };
+      if (keys.some((key) => lost.has(key)) || !own.every(isCarried)) for (const key of keys) lost.add(key);
+    }
+    // An undo that does not count has left its keys as the steps beneath have not seen them.
+    const notUndone = this.#redoable.flatMap(({ changes }) => keysOf(changes)).filter((key) => lost.has(key));
+    if (notUndone.length > 0) this.#undoable = withoutRows(this.#undoable, notUndone);
+  }
+
+  /** As {@link #stacks}, with the rebases of all parts. A write follows only its own parts, because there may be many. */
+  #current(): [Step[], Step[]] {
+    for (const part of this.#bound.keys()) this.#follow(part);
+    return this.#stacks();
+  }
+
+  /** A list whose items stay the same for as long as the steps do. */
+  get revision(): readonly unknown[] {
+    return this.#current().flatMap((steps) => [steps.length, steps.at(-1), steps.at(-1)?.changes.length]);
   }
 
   /** The steps to undo and to redo. Stale ones are dropped only here, because a part may be forgotten within a transaction. */
@@ -162,15 +212,15 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   }
 
   get canUndo(): boolean {
-    return this.#stacks()[0].length > 0;
+    return this.#current()[0].length > 0;
   }
 
   get canRedo(): boolean {
-    return this.#stacks()[1].length > 0;
+    return this.#current()[1].length > 0;
   }
 
   steps(): { readonly undo: readonly UndoStep[]; readonly redo: readonly UndoStep[] } {
-    const [undo, redo] = this.#stacks();
+    const [undo, redo] = this.#current();
     return { undo: undo.map(describe).toReversed(), redo: redo.map(describe).toReversed() };
   }
 
@@ -224,6 +274,8 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
     const recorder = this.#recorder((change) => void changes.push(change));
     const reverters = new Map<KernelState, Reverting>();
     this.startStep();
+    this.#current();
+    this.changed();
     for (let step = stacks()[0].at(-1); step !== undefined; step = stacks()[0].at(-1)) {
       const byState = changesByState(step);
       if (open !== undefined) this.#openAll(byState.keys(), open);
@@ -246,9 +298,10 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
       if (keys.length > 0) for (const earlier of withoutRows(from.splice(0), keys)) from.push(earlier);
       if (changes.length === 0) continue;
       for (const [state, own] of byState) {
-        const { transaction, actor } = this.#boundTo(state);
+        const { transaction } = this.#boundTo(state);
         if (!changes.some(({ at }) => at.state === state)) reverters.get(state)?.leaveEvent(own);
-        for (const seq of new Set(own.flatMap((change) => this.#origins.get(change)?.seq ?? [])))
+        const origins = own.flatMap((change) => this.#origins.get(change) ?? []);
+        for (const { actor, seq } of new Map(origins.map((each) => [each.actor + each.seq, each])).values())
           transaction.needs?.({ actor, seq }, true);
       }
       to.push({ ...step, changes });
@@ -260,10 +313,11 @@ export class UndoHistory<Type extends AnyCrdtType, Part = never> {
   #recorder(add: (change: Change) => void): ChangeRecorder {
     return new ChangeRecorder((change) => {
       const transaction = change.at.transaction as Transaction;
-      const [{ events }, { seq }] = [this.#boundTo(change.at.state), transaction];
+      const [{ events }, { actor, seq }] = [this.#boundTo(change.at.state), transaction];
       const remove = events.add(seq);
       if (remove) transaction.onRollback(remove);
-      this.#origins.set(change, { events, seq });
+      this.#origins.set(change, { events, actor, seq });
+      this.changed();
       add(change);
     });
   }

@@ -3,6 +3,7 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { checkAborted, warnOfFewNames } from "@coppice/storage/basics";
 import { bytesToHex, sha256 } from "../bytes.ts";
+import type { ProvisionalWrites } from "../client/rebase/provisional-writes.ts";
 import type { AckHandle, PeerAckLevel } from "../core/sync/acknowledgements.ts";
 import { ALL_ACTORS } from "../core/sync/catch-up.ts";
 import type { Core } from "../core/core.ts";
@@ -124,6 +125,11 @@ export class GroupHost {
 
   get precheck(): Precheck | undefined {
     return prechecks.get(this.#core);
+  }
+
+  /** Undefined on a member. */
+  get provisional(): ProvisionalWrites | undefined {
+    return this.#core.role.provisional as ProvisionalWrites | undefined;
   }
 
   presence(): PresenceEnvironment {
@@ -367,6 +373,13 @@ export class GroupHost {
 
   watch(fn: (origin: Origin, keys: ReadonlySet<string>) => void): () => void {
     return this.#subscriptions.watch(this.#group, fn);
+  }
+
+  /** Reports what a subscriber has thrown. */
+  report(error: unknown): void {
+    this.#subscriptions.guard?.(this.#group, () => {
+      throw error;
+    });
   }
 
   watchWrites(fn: (keys: ReadonlySet<string>) => void): () => void {

@@ -2,14 +2,17 @@
 import type { AnyCrdtType, UndoHistory } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import type { Replica } from "./replica.ts";
+import type { UndoSubscription } from "./undo-watchers.ts";
 
 /** `createUndoManager` brings the history, so that a page without undo does not load it. */
-export type CreateHistory = <Part>(
+export type CreateHistory = <Part extends { readonly replica: object }>(
   type: AnyCrdtType,
   batchOf: () => object | undefined,
+  /** Gets what a subscriber throws. */
+  report: (error: unknown) => void,
   /** For a table that notes loads: the number of a partition's events. */
   eventsOf?: (part: Part) => number,
-) => UndoHistory<AnyCrdtType, Part>;
+) => UndoHistory<AnyCrdtType, Part> & UndoSubscription;
 import type { MutateOptions } from "./write.ts";
 
 /** An object that keeps its data in groups, such as a table. */

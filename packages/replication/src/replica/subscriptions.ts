@@ -20,7 +20,8 @@ type ByGroup<Args extends unknown[]> = Map<Group, Watchers<(...args: Args) => vo
 export type GroupSubscriptions = Pick<
   Subscriptions,
   "watch" | "watchWrites" | "watchPresence" | "watchBroadcasts" | "watchDeletion" | "watchAccess" | "released"
->;
+> &
+  Partial<Pick<Subscriptions, "guard">>;
 
 /** An error that a program's callback throws becomes the notice `SUBSCRIBER_FAILED`. */
 export class Subscriptions {

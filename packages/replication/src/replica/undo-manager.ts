@@ -4,12 +4,14 @@ import { type AnyCrdtType, UndoHistory, type UndoOptions, type UndoStep, revertL
 import { type OptionNames, checkNames, invalid } from "../option-checks.ts";
 import { type Layered, isLayered } from "./layer.ts";
 import { Replica } from "./replica.ts";
+import { successorsOf } from "./undo-successors.ts";
+import { type UndoSubscription, watchHistory } from "./undo-watchers.ts";
 import type { MutateOptions, Write } from "./write.ts";
 
 const OPTIONS: OptionNames<UndoOptions> = { mergeMs: true, stepsMax: true };
 
 /** Returns an undo manager for a table, which records the writes through this handle in all of its partitions. */
-export function createUndoManager<Manager>(table: Layered<Manager>, options?: UndoOptions): Manager;
+export function createUndoManager<Manager>(table: Layered<Manager>, options?: UndoOptions): Manager & UndoSubscription;
 /**
  * Returns an undo manager that records, in memory, future writes through this handle. It does not undo the writes of
  * other nodes or handles, so open the group once for each user. It supports all built-in types, however nested.
@@ -45,10 +47,20 @@ export function createUndoManager(replica: Layered | Replica<unknown, unknown>, 
   if (typeof stepsMax !== "number" || !(stepsMax >= 1)) throw invalid("stepsMax must be at least 1");
   if (replica instanceof Replica) return new UndoManager(replica, new UndoHistory(replica.type, options));
   return replica["~layer"].undoManager(
-    <Part>(type: AnyCrdtType, batchOf: () => object | undefined, eventsOf?: (part: Part) => number) => {
+    <Part extends { readonly replica: object }>(
+      type: AnyCrdtType,
+      batchOf: () => object | undefined,
+      report: (error: unknown) => void,
+      eventsOf?: (part: Part) => number,
+    ) => {
       const history = new UndoHistory<AnyCrdtType, Part>(type, options, batchOf);
       if (eventsOf) history.revertPart = (reverting, changes, part) => revertLoads(reverting, changes, eventsOf(part));
-      return history;
+      const successors = new WeakMap<Part, ReturnType<typeof successorsOf>>();
+      history.successorOf = (part) => {
+        if (!successors.has(part)) successors.set(part, successorsOf(part.replica as Replica<unknown, unknown>));
+        return successors.get(part)?.();
+      };
+      return Object.assign(history, { subscribe: watchHistory(history, report) });
     },
   );
 }
@@ -74,12 +86,16 @@ function attach(replica: Replica<unknown, unknown>, type: AnyCrdtType): () => vo
 export class UndoManager implements Disposable {
   readonly #replica: Replica<unknown, unknown>;
   readonly #history: UndoHistory<AnyCrdtType>;
+  readonly #subscribe: UndoSubscription["subscribe"];
   readonly #stops: (() => void)[];
+  #isWatching = false;
 
   constructor(replica: Replica<unknown, unknown>, history: UndoHistory<AnyCrdtType>) {
     this.#replica = replica;
     this.#history = history;
     this.#stops = [attach(replica, history.type), replica.onDelete(() => history.clear())];
+    history.successorOf = successorsOf(replica);
+    this.#subscribe = watchHistory(history, (error) => Replica.host(replica).report(error));
   }
 
   /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */
@@ -114,6 +130,16 @@ export class UndoManager implements Disposable {
   /** Returns the steps for `undo` and `redo`, the next one first. */
   history(): { readonly undo: readonly UndoStep[]; readonly redo: readonly UndoStep[] } {
     return this.#history.steps();
+  }
+
+  /** See {@link UndoSubscription.subscribe}. */
+  subscribe(fn: () => void): () => void {
+    const stop = this.#subscribe(fn);
+    // A rebase shows as a change of the replica.
+    if (!this.#isWatching && this.#stops.length > 0)
+      this.#stops.push(Replica.host(this.#replica).watch(() => this.#history.changed()));
+    this.#isWatching = true;
+    return stop;
   }
 
   /** Makes the next write begin a new step with this label, regardless of `mergeMs`. */
