@@ -76,7 +76,7 @@ export {
 export { Growth } from "./trial/growth.ts";
 export { onlyRemoves } from "./trial/removals.ts";
 export { Trial, type TrialOutcome, type TrialSubject } from "./trial/trial.ts";
-export { copyRowFields } from "./types/row-fields-copy.ts";
+export { copyRowFields } from "./undo/row-fields-copy.ts";
 export type { Successor } from "./undo/carry-over.ts";
 export { UndoHistory, type UndoOptions, type UndoStep } from "./undo/undo-history.ts";
 export { VALUE_BYTES_MAX, VALUE_DEPTH_MAX, type Storable, type Value, readValue, writeValue } from "./value.ts";

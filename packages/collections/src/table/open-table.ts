@@ -239,11 +239,13 @@ export class OpenTable {
       const message = `the table ${this.name} has a row ${JSON.stringify(toKey)} already: delete it first, or choose another key`;
       throw new CollectionError("NOT_UNIQUE", message);
     }
-    const writeFields = group.replica.read((view) => copyRowFields(view, text, definition.fields));
+    // A custom `wrap` may hide how fields are stored. Only the declared ones can move then.
+    const merged = group.replica.read((view) => ("cursor" in view ? undefined : mergedOf(definition, stored)));
+    const writeFields = merged ? undefined : group.replica.read((view) => copyRowFields(view, text, definition.fields));
     const insert = (mutator: GroupMutator): void => {
       // Merged fields may have outlived a row that was deleted under this key.
-      if (copyRowFields(mutator, toText, definition.fields) !== undefined) mutator.delete(toText);
-      storeRow(target, mutator, toText, { row, filled: undefined, merged: undefined }, false);
+      if (!merged && copyRowFields(mutator, toText, definition.fields) !== undefined) mutator.delete(toText);
+      storeRow(target, mutator, toText, { row, filled: undefined, merged }, false);
       if (writeFields !== undefined || definition.fieldNames.length > 0) noteMergedValues();
       writeFields?.(mutator, toText);
       checkUnique(store.rows, toText, target.show(mutator, toText), held);

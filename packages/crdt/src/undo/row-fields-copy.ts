@@ -7,11 +7,11 @@ import { KIND_BODY, KIND_MAP, KIND_MVREGISTER, SHAPE_COUNTER, SHAPE_LOG, SHAPE_M
 import { appendToLog, visibleEntries } from "../kernel/log.ts";
 import { liveDots, reveal, writeRegister } from "../kernel/register.ts";
 import { type MapStore, type RegisterDot, type Store, isAlive } from "../kernel/store.ts";
-import { allValues, restored } from "../undo/register-values.ts";
-import { otherActor } from "./bounded-rights.ts";
-import { CAPPED } from "./capped-format.ts";
-import { type RowMapView, mergedRow } from "./row-map.ts";
-import { STAMP } from "./schema-stamp.ts";
+import { allValues, restored } from "./register-values.ts";
+import { otherActor } from "../types/bounded-rights.ts";
+import { CAPPED } from "../types/capped-format.ts";
+import { type RowMapView, mergedRow } from "../types/row-map.ts";
+import { STAMP } from "../types/schema-stamp.ts";
 
 type Write = (at: Cursor) => void;
 
