@@ -15,6 +15,7 @@ import type { Authors } from "./authors.ts";
 import { isBlind } from "./blind-documents.ts";
 import { type Bundle, Bundles, type BundlesEnvironment } from "./bundles.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
+import type { Doubts } from "./doubts.ts";
 import { ResumableRuns } from "./resumable-runs.ts";
 import type { SentEvents } from "./sent-events.ts";
 import type { ServerClock } from "../server-clock.ts";
@@ -34,6 +35,7 @@ export interface UploadsEnvironment
   readonly sent: SentEvents;
   readonly authors: Authors;
   readonly clock: ServerClock;
+  readonly doubts: Doubts;
   random(): number;
   wake(): void;
   /** The server, if writes to the group may go to it now. */
@@ -250,6 +252,7 @@ export class Uploads {
         this.#due.delete(group);
         this.resume(group);
       }
+      this.#environment.doubts.sent(group, run);
       const wants = this.#environment.awaited.wantedFor(group, run);
       parts.push({ kind: "events", group: refOf(group), repaired: false, wants, run: run.bytes });
     });
