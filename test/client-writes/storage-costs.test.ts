@@ -1,10 +1,11 @@
 // What unsent and refused writes cost on a device, and when they keep it from signing out.
 import { createHash } from "node:crypto";
-import { createClient, eraseClient, lwwMap, memoryStorage } from "coppice";
+import { checkEntries, checkStorage, createClient, eraseClient, lwwMap, memoryStorage } from "coppice";
+import { openTable } from "coppice/collections";
 import { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
-import { SERVER, onSite } from "./site.ts";
+import { CARDS, SERVER, onSite } from "./site.ts";
 
 const noise = (seed: number, outputLength: number): Buffer =>
   createHash("shake256", { outputLength }).update(String(seed)).digest();
@@ -39,6 +40,59 @@ it.for(["a guest", "an offline client"])("%s stores each write once", (who) =>
     }
     expect((await node.open(["values", "v"], type)).value()["draft"]).toEqual(new Uint8Array(noise(59, 10_000)));
   }),
+);
+
+it.for(["good", "bad"])(
+  "a guest drops the intermediate values of a draft, and sends the last after a %s row",
+  (title) =>
+    onSite(async (site) => {
+      const [disk, type] = [new SimulatedDisk(), lwwMap<string>()];
+      site.disks.set("ann", disk);
+      site.types.push(type);
+      const text = (save: number): string => noise(save, 5000).toString("hex");
+      site.access = {
+        checks: [checkEntries(["values"], type, ({ after }) => ((after ?? "bad") === "bad" ? "bad" : undefined))],
+      };
+      let id = "";
+      for (let save = 0; save < 300;) {
+        await using guest = await createClient({ storage: disk.backend() });
+        id = guest.id;
+        const [cards, values] = [await openTable(guest, CARDS), await guest.open(["values", "v"], type)];
+        if (save === 0) await cards.put({ board: "home", id: "other", title });
+        if (save === 0) await values.mutate((map) => map.set("other", title));
+        await values.mutate((map) => map.set("start", "kept"));
+        await cards.put({ board: "home", id: `start ${save}` });
+        do {
+          if (save === 70) await cards.delete(["home", "draft"]);
+          await values.mutate((map) => map.set(`draft ${save % 2}`, text(save)));
+          if (cards.has(["home", "draft"])) await cards.update(["home", "draft"], { title: text(save) });
+          else await cards.put({ board: "home", id: "draft", title: text(save), n: 5 });
+        } while (++save % 150 > 0);
+      }
+      const backend = disk.backend();
+      await backend.open();
+      expect((await checkStorage(backend)).bytes).toBeLessThan(3_000_000);
+      await backend.close();
+      await site.serve();
+      const { node, cards } = await site.open("ann", { transport: site.network.transport(id) });
+      await site.rest();
+      for (const table of [cards, site.server.cards]) {
+        expect(table.get(["home", "draft"])).toMatchObject({ title: text(299), n: 5 });
+        expect(["other", "start 0", "start 150"].map((row) => table.has(["home", row]))).toEqual([
+          title === "good",
+          true,
+          true,
+        ]);
+      }
+      const values = await site.server.node.open(["values", "v"], type);
+      expect(values.value()).toEqual({
+        ...(title === "good" && { other: title }),
+        start: "kept",
+        "draft 0": text(298),
+        "draft 1": text(299),
+      });
+      expect((await node.superseded()).flatMap(({ writes }) => writes)).toHaveLength(title === "good" ? 0 : 2);
+    }),
 );
 
 it.for(["oldest", "newest"])(

@@ -2,6 +2,7 @@
 import { BaseGroupStore, type GroupStorage, type StorageBackend } from "@coppice/storage";
 import type { CredentialSource } from "./access/access-options.ts";
 import { prepareClient } from "./client/client-role.ts";
+import { GuestBacklog } from "./client/rebase/guest-backlog.ts";
 import { ProvisionalWrites } from "./client/rebase/provisional-writes.ts";
 import type { CoreRole } from "./core/core-role.ts";
 import type { RoleEnvironment } from "./core/core.ts";
@@ -82,8 +83,7 @@ async function assemble(parts: NodeParts): Promise<{ node: BaseNode; role: Local
 
 /** A guest has no server yet. Any finite message size makes it note what each write means, which that server will need. */
 function guestRole(environment: RoleEnvironment): CoreRole {
-  return {
-    unacknowledgedMax: Infinity,
-    provisional: new ProvisionalWrites(environment, () => Number.MAX_SAFE_INTEGER),
-  };
+  const provisional = new ProvisionalWrites(environment, () => Number.MAX_SAFE_INTEGER);
+  const backlog = new GuestBacklog(provisional.notes);
+  return { unacknowledgedMax: Infinity, provisional, changed: (group) => backlog.changed(group) };
 }

@@ -27,6 +27,7 @@ import type {
   RewriteOperations,
   RewriteOptions,
 } from "../kernel/rebased-operation.ts";
+import { type MapWrite, intermediatesAmong } from "./intermediate-values.ts";
 import { nameOf, outdatedAmong } from "./outdated.ts";
 import { namedBy, placeOf, rewriteRemoval, rewriteWrite } from "./overwrites.ts";
 import type {
@@ -132,6 +133,20 @@ class KernelRebaser implements Rebaser<KernelState> {
       writeKey(delta, key);
     }
     delta.raw(Uint8Array.of(OP_CLEAR, 0, 0));
+  }
+
+  intermediates(events: readonly WrittenEvent[], isKept: (event: WrittenEvent) => boolean): Map<number, Uint8Array> {
+    const describe = (event: WrittenEvent): MapWrite => {
+      const { keys, kinds, paths } = this.#read(event.delta, event).operations;
+      const named = keys.map((key, index) => paths[index]?.keys[0] ?? key);
+      const onlyAssigns = kinds.every(
+        (kind, index) => kind >= 0 && shapeOf(kind) === SHAPE_REGISTER && paths[index]?.keys.length === 0,
+      );
+      const places = onlyAssigns && !isKept(event) ? this.placesOf(event.delta, event) : undefined;
+      return { event, keys: named.includes("") ? [] : named, assigns: places && JSON.stringify([keys, kinds, places]) };
+    };
+    const hasRows = this.#name === "rowmap";
+    return intermediatesAmong(hasRows || this.#name === "lwwmap" ? events.map(describe) : [], hasRows);
   }
 
   omissions(facts: OmissionFacts, open = (event: WrittenEvent) => event): Omissions | undefined {

@@ -193,6 +193,8 @@ export interface Rebaser<State> {
   remains?(former: State, node: string, now: HybridTime): RecoveredEvent<State>[] | undefined;
   /** Whether an event only adds to counters that any actor can also lower. */
   onlyAdds?(delta: Uint8Array, at: Stamp): boolean;
+  /** Of consecutive events of one actor: by sequence number, a no-op for each whose values the next has overwritten. */
+  intermediates?(events: readonly WrittenEvent[], isKept: (event: WrittenEvent) => boolean): Map<number, Uint8Array>;
   /** See the function `writeNoOp`. */
   writeNoOp?(state: State, transaction: Transaction): void;
   /** For documents, whose changes have ids of their own: a delta with all that `state` lacks of `former`, if anything. */

@@ -14,9 +14,18 @@ export class UnconfirmedRuns extends Unacknowledged {
   /** Caches the size of the runs. */
   #bytes: number | undefined;
 
+  get bytes(): number {
+    return (this.#bytes ??= this.kept.reduce((sum, { bytes }) => sum + bytes.length, 0));
+  }
+
   override outweighs(journalBytes: number): boolean {
-    this.#bytes ??= this.kept.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    return this.#bytes > Math.max(REPEATED_BYTES_MAX, journalBytes / 2);
+    return this.bytes > Math.max(REPEATED_BYTES_MAX, journalBytes / 2);
+  }
+
+  /** Replaces each run by one with the same ids and times. */
+  rewrite(replace: (run: Run) => Run): void {
+    this.kept = this.kept.map(replace);
+    this.#bytes = undefined;
   }
 
   /** A time that no operation of these runs precedes. The runs of several tabs are not in the order of their times. */
