@@ -20,7 +20,7 @@ interface Sample {
  * Bytes are *in flight* from their sending until the receiver credits them. Socket buffers and modems take megabytes, which
  * are minutes on a slow line, and nothing can pass what they hold. With a window, the backlog stays in the node's own queue.
  *
- * The receiver must credit before it has `bytesMin` uncredited bytes.
+ * The receiver's `Credits` must begin below `bytesMin`.
  */
 export class SendWindow {
   /** How many bytes may be in flight. */

@@ -117,7 +117,7 @@ export class MemberProtocol implements CoreRole {
       if (!core.peers.members.has(peer.id)) return SERVER_HELLO;
       return { ...SERVER_HELLO, domains: core.selection.isPartial ? [] : environment.domains };
     };
-    this.responder = new Responder(core, antiEntropy, environment.acknowledgements, hello);
+    this.responder = new Responder(core, antiEntropy, environment.acknowledgements, hello, environment.random);
     core.unseen.newcomer = this.responder.newcomer;
     this.confirmations = new Confirmations(core, owner);
     this.differences = core.watch.differences = new PeerDifferences(core);

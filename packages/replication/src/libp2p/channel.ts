@@ -1,6 +1,7 @@
 import type { Connection, Stream, StreamMessageEvent } from "@libp2p/interface";
 import { Writer } from "@coppice/crdt";
 import { soon } from "#platform";
+import { Credits } from "../credits.ts";
 import { FRAME_BYTES_MAX } from "../transport.ts";
 import { abortQuietly } from "./abort-quietly.ts";
 import { onBulkBytes } from "./carrier.ts";
@@ -56,8 +57,7 @@ export class Channel {
   readonly #outgoing = new OutgoingFrames();
   /** The parts of the next data frame that have arrived. */
   #parts: Writer | undefined;
-  /** Bytes of data that were read since the last credit. */
-  #uncredited = 0;
+  #credits: Credits | undefined;
   #flushScheduled = false;
   /** libp2p takes no more until its `drain` event. */
   #blocked = false;
@@ -88,6 +88,7 @@ export class Channel {
   /** Both sides send credits. Call before any data. */
   useCredits(): void {
     this.#outgoing.useWindow();
+    this.#credits = new Credits(CREDIT_BYTES, (bytes) => this.#sendCredit(bytes));
   }
 
   /** Takes what the node has held back for the window, because the channel is about to be closed. */
@@ -238,7 +239,7 @@ export class Channel {
     } finally {
       this.#delivering = false;
     }
-    this.#sendCredit();
+    this.#credits?.review();
     if (hasData) this.#events.delivered();
   }
 
@@ -254,7 +255,7 @@ export class Channel {
 
   /** Returns all bytes of the frame that have arrived. */
   #join(body: Uint8Array, isLast: boolean): Uint8Array {
-    this.#uncredited += body.length;
+    this.#credits?.add(body.length);
     if (isLast && this.#parts === undefined) return body;
     const parts = this.#parts ?? new Writer(BULK_BYTES);
     if (parts.length + body.length > FRAME_BYTES_MAX) throw new WireError("the parts of a frame are over its limit");
@@ -263,11 +264,10 @@ export class Channel {
     return parts.peek();
   }
 
-  /** While libp2p takes nothing, the credits add up here. A peer that reads nothing would otherwise fill the queue. */
-  #sendCredit(): void {
-    if (this.#uncredited < CREDIT_BYTES || this.#blocked || this.#outgoing.window === undefined) return;
-    this.send(FrameType.credit, encodeCredit(this.#uncredited));
-    this.#uncredited = 0;
+  /** While libp2p takes nothing, the credits add up. A peer that reads nothing would otherwise fill the queue. */
+  #sendCredit(bytes: number): boolean {
+    if (!this.#blocked) this.send(FrameType.credit, encodeCredit(bytes));
+    return !this.#blocked;
   }
 
   #beginTurn(): void {
@@ -342,7 +342,7 @@ export class Channel {
     // `drain` may come while libp2p still holds most of what it was given; more on top would break its limit, too.
     if (this.#blocked && this.#stream.writeBufferLength > 0) return;
     this.#blocked = false;
-    this.#sendCredit();
+    this.#credits?.review();
     this.#flush();
     if (!this.#senderWaits || this.#ended || this.#outgoing.bytes > QUEUE_BYTES_LOW || this.#awaitsCredit) return;
     this.#senderWaits = false;

@@ -48,7 +48,7 @@ export const PASSES = "passes ";
 
 /** In the same way, offers PART and CREDIT frames; see send-window.ts. */
 export const CREDITS = "credits";
-/** A receiver sends a credit when it has read so many bytes. */
+/** A credit is due when a receiver has read so many bytes. */
 export const CREDIT_BYTES = 2048;
 
 export const HEADER_BYTES = 4;

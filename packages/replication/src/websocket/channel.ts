@@ -1,5 +1,6 @@
 // One link over a WebSocket, the same at both ends. A browser's WebSocket can neither stop reading nor tell when it has
 // room, and hides pings, so flow control and signs of life are messages of the link.
+import { Credits } from "../credits.ts";
 import { ReplicationError } from "../error.ts";
 import { invalid } from "../option-checks.ts";
 import { SendWindow } from "../send-window.ts";
@@ -53,10 +54,9 @@ export class Channel {
   readonly #events: TransportEvents;
   readonly #onEnd: (channel: Channel, reason: LinkEnd) => void;
   readonly #window: SendWindow;
-  readonly #creditMin: number;
+  readonly #credits: Credits;
   #senderWaits = false;
-  /** Cost of frames: delivered and not credited; received and not delivered. */
-  #delivered = 0;
+  /** Cost of the frames that are received and not delivered. */
   #heldCost = 0;
   readonly #held: Uint8Array[] = [];
   #silentBeats = 0;
@@ -74,7 +74,10 @@ export class Channel {
     this.#onEnd = onEnd;
     const isPaced = socket.protocol === PACED_PROTOCOL;
     this.#window = new SendWindow(isPaced ? PACED_WINDOW_MIN : WINDOW, WINDOW);
-    this.#creditMin = isPaced ? PACED_CREDIT_MIN : CREDIT_MIN;
+    this.#credits = new Credits(isPaced ? PACED_CREDIT_MIN : CREDIT_MIN, (cost) => {
+      if (!this.#isEnded) socket.send(String(cost));
+      return true;
+    });
   }
 
   /** Whether a large message is arriving, or was arriving when the link ended. */
@@ -129,7 +132,7 @@ export class Channel {
     if (this.#socket.bufferedAmount > QUEUE_MAX) return this.end("reset");
     if (text === PING) {
       // What is still queued will be the sign of life.
-      if (this.#socket.bufferedAmount === 0) this.#credit();
+      if (this.#socket.bufferedAmount === 0) this.#credits.sendNow();
       return;
     }
     if (!/^\d{1,10}$/.test(text) || Number(text) > this.#window.inFlight) return this.end("reset");
@@ -142,17 +145,12 @@ export class Channel {
       const frame = this.#held.shift();
       if (frame === undefined) break;
       this.#heldCost -= frame.length + FRAME_COST;
-      this.#delivered += frame.length + FRAME_COST;
+      this.#credits.add(frame.length + FRAME_COST);
       this.#events.frame(this.link, frame);
     }
     if (this.#isEnded) return;
-    if (this.#delivered >= this.#creditMin) this.#credit();
+    this.#credits.review();
     this.#events.delivered?.();
-  }
-
-  #credit(): void {
-    this.#socket.send(String(this.#delivered));
-    this.#delivered = 0;
   }
 
   pause(): void {

@@ -5,7 +5,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { WaitingRequest } from "../peers/peer-responses.ts";
 import type { Steps } from "../steps.ts";
-import { type FragmentStart, RESUMABLE_ID_MIN, RESUMED_MAX } from "../wire/frames.ts";
+import { type FragmentStart, RESUMABLE_ID_MIN, RESUMED_MAX, randomResumableId } from "../wire/frames.ts";
 import type { Resume } from "../wire/messages.ts";
 import type { SentResponse } from "./sent-responses.ts";
 import { BudgetMap } from "../budget-map.ts";
@@ -35,7 +35,7 @@ interface LinkMessages {
 }
 
 /**
- * Lets a peer continue a large message on its next link. The id of such a message is a hash of its bytes, so any member
+ * Lets a peer continue a large message on its next link. The id of a response is a hash of its bytes, so any member
  * that encodes the same bytes can omit the fragments that the peer has. A group that is being edited encodes
  * differently each time, so the message of a broken link is also kept for a while; the peer requests the newer events
  * afterwards. A kept message is only ever sent in response to a request, which has passed the new link's permission check.
@@ -43,12 +43,13 @@ interface LinkMessages {
 export class KeptMessages {
   readonly #core: CoreEnvironment;
   readonly #links = new WeakMap<Peer, LinkMessages>();
-  /** A pushed run goes to many peers, and is hashed once. */
+  readonly #random: () => number;
   readonly #ids = new WeakMap<Uint8Array, { readonly id: number; readonly fragmentBytes: number }>();
   /** By peer and message id. */
   readonly kept: BudgetMap<KeptMessage> = new BudgetMap();
 
-  constructor(core: CoreEnvironment) {
+  constructor(core: CoreEnvironment, random: () => number) {
+    this.#random = random;
     this.#core = core;
   }
 
@@ -102,6 +103,11 @@ export class KeptMessages {
     const digest = hash.digest();
     const bits = Number(new DataView(digest.buffer, digest.byteOffset).getBigUint64(0) % BigInt(RESUMABLE_ID_MIN));
     this.#ids.set(message, { id: RESUMABLE_ID_MIN + bits, fragmentBytes: peer.fragmentBytes });
+  }
+
+  /** Spares a pushed run the hash. No response would repeat its bytes, so only the kept message can continue it. */
+  drawId({ fragmentBytes }: Peer, message: Uint8Array): void {
+    this.#ids.set(message, { id: randomResumableId(this.#random()), fragmentBytes });
   }
 
   /** The messages were queued. */

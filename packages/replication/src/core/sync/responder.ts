@@ -80,8 +80,9 @@ export class Responder {
     antiEntropy: AntiEntropy,
     acknowledgements: Acknowledgements,
     hello: (peer: Peer) => Hello,
+    random: () => number,
   ) {
-    this.transfers = new Transfers(core);
+    this.transfers = new Transfers(core, random);
     this.sent = new SentResponses({ hello, arrived: (...what) => this.transfers.outgoing.arrived(...what) });
     this.summaries = new Summaries(core.smallStateBytes);
     this.newcomer = new Newcomer(core);
@@ -302,6 +303,7 @@ export class Responder {
     if (message.length <= peer.fragmentBytes || peer.queue.end === end) return;
     const before = new VersionVector(firstSeq > 1 ? [[actor, firstSeq - 1]] : []);
     const vector = new VersionVector([[actor, lastSeq]]);
+    this.transfers.outgoing.drawId(peer, message);
     this.#track(peer, [message], { key, request: { epoch, vector: before }, vector });
   }
 

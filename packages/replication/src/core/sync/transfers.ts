@@ -13,9 +13,9 @@ export class Transfers {
   readonly incoming: KeptFragments = new KeptFragments();
   readonly #core: CoreEnvironment;
 
-  constructor(core: CoreEnvironment) {
+  constructor(core: CoreEnvironment, random: () => number) {
     this.#core = core;
-    this.outgoing = new KeptMessages(core);
+    this.outgoing = new KeptMessages(core, random);
   }
 
   /** A link has ended. */

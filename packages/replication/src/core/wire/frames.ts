@@ -39,6 +39,11 @@ export const RESUMABLE_ID_MIN: number = 2 ** 52;
 /** How many partly received messages each side keeps and names on a new link. */
 export const RESUMED_MAX = 4;
 
+/** @param random a random number below 1 */
+export function randomResumableId(random: number): number {
+  return RESUMABLE_ID_MIN + Math.floor(random * RESUMABLE_ID_MIN);
+}
+
 /** The id of a message's fragments, and the first fragment that the receiver lacks. */
 export interface FragmentStart {
   readonly id: number;

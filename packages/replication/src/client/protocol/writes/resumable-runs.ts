@@ -1,6 +1,6 @@
 import type { Run } from "../../../core/events/run.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
-import { RESUMABLE_ID_MIN, RESUMED_MAX } from "../../../core/wire/frames.ts";
+import { RESUMED_MAX, randomResumableId } from "../../../core/wire/frames.ts";
 import type { Resume } from "../../../core/wire/messages.ts";
 import type { Bundle } from "./bundles.ts";
 
@@ -34,16 +34,12 @@ export class ResumableRuns {
     let known = this.#messages.get(runs[0] as Run);
     // A bundle changes when one of its parts is rebased.
     if (known?.runs.length !== runs.length || !known.runs.every((run) => runs.includes(run)))
-      known = { id: this.#newId(), message: encoded, runs };
+      known = { id: randomResumableId(this.#random()), message: encoded, runs };
     const { id, message } = known;
     for (const run of runs) this.#messages.set(run, known);
     (server.queue.starts ??= new WeakMap()).set(message, { id, index: this.#held.get(id) ?? 0 });
     // If the server has dropped its part meanwhile, the retry starts with the first fragment.
     this.#held.delete(id);
     return message;
-  }
-
-  #newId(): number {
-    return RESUMABLE_ID_MIN + Math.floor(this.#random() * RESUMABLE_ID_MIN);
   }
 }
