@@ -32,6 +32,18 @@ const noticedBy = (oracle: string, bugs: readonly PlantedBug[]): PlantedBug[] =>
   bugs.map((each) => ({ ...each, oracle }));
 
 export const ACCESS_BUGS: readonly PlantedBug[] = [
+  {
+    ...bug(
+      "a confirmation at the level none covers unnamed writes",
+      "serving/gate",
+      "seqUnder(copy, { actor, seq: 1 }) > 1",
+      "false",
+    ),
+    test: {
+      file: "packages/replication/src/client/hostile-clients.test.ts",
+      name: "a confirmation at the level none covers no write that was not named",
+    },
+  },
   // The rows of the gate
   ...["events", "vector", "check", "point", "remind", "presence", "broadcast"].map(unchecked),
   passed("state", "antiEntropy.onState(client, message)"),

@@ -33,7 +33,7 @@ export interface PlantedBug {
 }
 
 export interface NamedTest {
-  /** From the root of the repository. It must lie outside the bug's package, whose own tests import the sources. */
+  /** From the root of the repository. */
   readonly file: string;
   /** The titles of its suites and its own, joined by spaces. */
   readonly name: string;

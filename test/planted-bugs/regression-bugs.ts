@@ -13,25 +13,11 @@ const regression = (bug: PlantedBug): PlantedBug => ({
 /** Their seeds are in `seeds.json`. A search for a new one may need `--seeds 20000`. */
 export const REGRESSION_BUGS: readonly PlantedBug[] = [
   {
-    name: "a row counts as lost although a write has found it",
-    file: `${REBASE}/row-differences.js`,
-    find: "of write.rows)\n            this.#markFound(key);",
-    replace: "of write.rows);",
-    oracle: "delivery",
-  },
-  {
     name: "writes that the server holds under other actors displace another user's",
     file: `${REPLICATION}/client/protocol/writes/own-writes.js`,
     find: "const unheld = held ?",
     replace: "const unheld = false ?",
     oracle: "delivery",
-  },
-  {
-    name: "a confirmation at the level none covers unnamed writes",
-    file: `${REPLICATION}/serving/gate.js`,
-    find: "seqUnder(copy, { actor, seq: 1 }) > 1",
-    replace: "false",
-    oracle: "secrecy",
   },
   {
     name: "a write that its author's deletion has discarded is acknowledged",

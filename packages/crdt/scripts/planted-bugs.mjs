@@ -365,6 +365,13 @@ const BUGS = [
     to: "this.#voidSteps.slice(",
   },
   {
+    name: "rebase: a row counts as lost although a write has found it",
+    tests: ["rebase/omissions"],
+    file: "rebase/row-differences.ts",
+    from: "of write.rows) this.#markFound(key);",
+    to: "of write.rows);",
+  },
+  {
     name: "rebase: an update inserts a returning row",
     tests: ["rebase/omissions"],
     file: "rebase/row-differences.ts",

@@ -145,6 +145,10 @@ describe("a returning row", () => {
     expect(lastOutcome(lost(put("x")), failedElsewhere, update("x", "again"))).toBe("aside");
   });
 
+  test("is found by a write that counts", () => {
+    expect(lastOutcome(lost(update("a", "lost")), update("a"), update("a", "again"))).toBe("counts");
+  });
+
   test("is found by a refused write", () => {
     expect(lastOutcome(lost(update("a", "lost")), refused(update("a")), update("a", "again"))).toBe("counts");
   });

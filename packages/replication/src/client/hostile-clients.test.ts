@@ -6,6 +6,7 @@ import { RunBuilder } from "../core/events/run-builder.ts";
 import { groupHash } from "../core/group/digest.ts";
 import { nodeBytes } from "../core/node-name.ts";
 import type { Level, Message } from "../core/wire/messages.ts";
+import { copyActor } from "./common/actor-numbering.ts";
 import { encodeList } from "./common/selection-list.ts";
 import type { NodeOptions } from "../node/node-options.ts";
 import type { Node } from "../member/node.ts";
@@ -165,6 +166,26 @@ test.each(Object.entries(FORGERIES))("with every right, %s changes nothing", asy
   expect(siege.mal.heard("vector").filter(({ intent }) => intent === "ask")).toEqual([]);
   await siege.say(EVERY_KIND.events);
   expect(counter.value()).toBe(6);
+});
+
+test("a confirmation at the level none covers no write that was not named", async () => {
+  await using siege = new Siege();
+  const server = await siege.begin("write");
+  await siege.say(select(key), gossip(ID, increments(OWN, 1, 3)));
+  await expect.poll(() => server.group(ID)?.events, SOON).toBe(3);
+  siege.grant("mal", ID, "none", server);
+  await expect
+    .poll(() => siege.mal.heard("access"), SOON)
+    .toContainEqual({ kind: "access", level: "none", selection: key });
+  // Names the first write, and then only the third, each under the actor of a copy.
+  for (const id of [1, 3]) {
+    const copy = copyActor(createActor(nodeBytes("mal"), new Uint8Array(8).fill(1)), id);
+    await siege.say({ ...EVERY_KIND.point, id, vector: new VersionVector([[copy, 1]]) });
+  }
+  const confirmed = () =>
+    Object.fromEntries(siege.mal.heard("point").map((reply) => [reply.id, reply.vector.get(OWN)]));
+  await expect.poll(() => siege.mal.heard("point"), SOON).toHaveLength(2);
+  expect(confirmed()).toEqual({ 1: 1, 3: 0 });
 });
 
 test("a writer cannot delete, nor write on after its revocation", async () => {
