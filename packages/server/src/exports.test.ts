@@ -58,6 +58,7 @@ const INTERNAL = new Set([
   "rebaserOf",
   "recount",
   "filledStamps",
+  "copyRowFields",
   "requiredVersion",
   "retime",
   "removeRepeatedLoads",
