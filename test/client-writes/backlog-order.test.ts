@@ -89,6 +89,32 @@ it.for(["bad good", "good bad good", "bad good bad good bad"])(
     }),
 );
 
+it.for(["one visit", "a reload", "a refusal"])(
+  "after %s, a later write to a row does not undercut its parts",
+  (course) =>
+    onSite(async (site) => {
+      const server = await serve(site);
+      site.isOffline = true;
+      let ann = await site.open("ann", { syncIntervalMs: 5000 });
+      if (course === "a refusal") await file(ann, "x", "bad");
+      for (const id of ["a", "b", "c"]) {
+        await file(ann, id);
+        await ann.cards.update(["home", id], { title: "edited" });
+        await sleep(5);
+        await (await ann.node.open(["texts", id], LOG)).mutate((log) => log.append("more"));
+        await sleep(5);
+        await (id === "b" ? ann.cards.move(["home", id], ["done", "moved"]) : ann.cards.delete(["home", id]));
+        await sleep(5);
+      }
+      if (course === "a reload") ann = await site.open("ann", { syncIntervalMs: 5000 });
+      await ann.node.connect(SERVER);
+      expect(await site.rest()).toBe(true);
+      expect([server.comments(), rowsOf(site.server)]).toEqual([["a", "b", "c"], ["done.moved"]]);
+      for (const id of ["a", "b", "c"]) expect(await server.text(id)).toEqual([id, "more"]);
+      expect(await setAside(ann)).toHaveLength(course === "a refusal" ? 3 : 0);
+    }),
+);
+
 it("an online write that overtakes an earlier one counts", () =>
   onSite(async (site) => {
     const server = await serve(site);

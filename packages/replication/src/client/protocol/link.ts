@@ -512,6 +512,7 @@ export class ServerLink implements CoreRole {
       this.#environment.endProbes();
       if (this.credentials.isRejected) this.credentials.tellLender();
     } else if (!wasAccepted) {
+      this.writes.order.loggedIn(this.#core.wallNow() + this.clockOffsetMs);
       this.#compareAt = this.#repeatAt = Number.POSITIVE_INFINITY;
       this.#reselect = undefined;
       this.#fallBehind();

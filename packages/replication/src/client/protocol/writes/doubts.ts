@@ -25,6 +25,8 @@ export interface DoubtsEnvironment {
   isLoading(): boolean;
   /** Whether the writes of a group wait for something else than their turn, such as their author. */
   isStuck(group: Group): boolean;
+  /** See `BacklogOrder.isHeld`. */
+  isHeld(group: Group): boolean;
   /** The keys of the groups without which the oldest run of a group cannot be sent. */
   partnersOf(group: Group): readonly string[];
 }
@@ -92,6 +94,12 @@ export class Doubts {
     return this.#doubts.get(group)?.appeal !== undefined;
   }
 
+  /** Whether a group stays refused until a write of that Unix time has been judged. */
+  awaits(group: Group, time: number): boolean {
+    const doubt = this.#doubts.get(group);
+    return doubt?.appeal !== undefined && !doubt.hasNews && time <= doubt.horizon - SKEW_MS;
+  }
+
   sent(group: Group, run: Run): void {
     if (!this.#sentAfter.has(run)) this.#sentAfter.set(run, this.#confirmedBeside(group));
   }
@@ -150,7 +158,8 @@ export class Doubts {
     const waiters = this.#doubts.size === 0 ? [] : this.#waiters(server);
     if (waiters.length === 0) return false;
     const { records, patienceMs } = this.#environment;
-    const [moving, now] = [this.#oldestMoving(), this.#environment.now()];
+    const [withHeld, withoutHeld] = [this.#oldestMoving(true), this.#oldestMoving(false)];
+    const now = this.#environment.now();
     const mayCount = ({ doubt, oldest, open }: Waiter): number => (doubt.hasNews ? oldest : open);
     const [first, second] = waiters.toSorted((a, b) => mayCount(a) - mayCount(b) || 0);
     /** The oldest write that may count among the groups so far: after a rebase, and in any way. */
@@ -160,6 +169,9 @@ export class Doubts {
       const { group, doubt, open } = waiter;
       const other = first === waiter ? second : first;
       const ofOthers = other === undefined ? Infinity : mayCount(other);
+      // A later write to a table waits for this group's verdict.
+      const isHeldEarlier = withHeld <= (doubt.hasNews ? waiter.oldest : doubt.horizon - SKEW_MS);
+      const moving = isHeldEarlier ? withHeld : withoutHeld;
       // Two groups must not wait for each other. So a group waits only for older ones, unless it has nothing to offer.
       const awaited = Math.min(moving, doubt.hasNews ? afterRebase : open === Infinity ? ofOthers : anyhow);
       // A large upload has no confirmation until its end.
@@ -202,12 +214,16 @@ export class Doubts {
   }
 
   /** The time of the oldest write that will be judged while the doubts last. */
-  #oldestMoving(): number {
+  #oldestMoving(countsHeld: boolean): number {
     const environment = this.#environment;
     if (environment.isLoading()) return 0;
     const owing = environment.owing();
     const halted = new Set(
-      owing.filter((each) => this.isWaiting(each) || environment.isStuck(each)).map(({ key }) => key),
+      owing
+        .filter(
+          (each) => this.isWaiting(each) || environment.isStuck(each) || (!countsHeld && environment.isHeld(each)),
+        )
+        .map(({ key }) => key),
     );
     for (let size = 0; size < halted.size;) {
       size = halted.size;
@@ -253,6 +269,7 @@ function runsOf({ engine }: Group): readonly Run[] {
   return engine?.ownRuns() ?? [];
 }
 
-function timeOf(run: Run | undefined, index = 0): number {
+/** The Unix time of an event of a run. */
+export function timeOf(run: Run | undefined, index = 0): number {
   return run === undefined ? Infinity : unixMs(run.timeOf(index));
 }

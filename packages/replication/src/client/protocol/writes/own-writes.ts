@@ -26,10 +26,11 @@ import {
 } from "../../../core/wire/messages.ts";
 import { Backoff } from "../backoff.ts";
 import { Authors } from "./authors.ts";
+import { BacklogOrder } from "./backlog-order.ts";
 import { CLASH, clashesWith, isBlind } from "./blind-documents.ts";
 import { confirmedVector, followsMissing } from "./confirmed-runs.ts";
 import { fitsNow, isWorthMerging } from "./condensed-documents.ts";
-import { Doubts } from "./doubts.ts";
+import { Doubts, type DoubtsEnvironment } from "./doubts.ts";
 import { keepDeleted } from "../../rebase/deleted-writes.ts";
 import { type Plan, WriteRecords } from "./group-writes.ts";
 import { stateAt } from "./known-base.ts";
@@ -92,6 +93,7 @@ export class OwnWrites {
   declare readonly authors: Authors;
   declare readonly uploads: Uploads;
   declare readonly doubts: Doubts;
+  declare readonly order: BacklogOrder;
   readonly records: WriteRecords = new WriteRecords();
   readonly #core: ClientCore;
   readonly #environment: OwnWritesEnvironment;
@@ -135,10 +137,17 @@ export class OwnWrites {
         if (server !== undefined && this.owes(group)) this.plan(server, group);
       },
     });
-    this.doubts = this.#createDoubts();
+    const backlog = this.#describeBacklog();
+    this.doubts = new Doubts(backlog);
+    this.order = new BacklogOrder({
+      ...backlog,
+      awaits: (group, time) => this.doubts.awaits(group, time),
+      resume: (group) => this.uploads.resume(group),
+    });
     this.uploads = new Uploads(core, {
       ...environment,
       doubts: this.doubts,
+      order: this.order,
       awaited: this.#awaited,
       sent: this.#sent,
       authors: this.authors,
@@ -165,10 +174,10 @@ export class OwnWrites {
     });
   }
 
-  #createDoubts(): Doubts {
+  #describeBacklog(): DoubtsEnvironment {
     const { table, syncIntervalMs } = this.#environment;
     let unread: Group[] | undefined;
-    return new Doubts({
+    return {
       records: this.records,
       patienceMs: LACKING_INTERVALS * syncIntervalMs,
       now: () => this.#core.now(),
@@ -179,13 +188,14 @@ export class OwnWrites {
         unread = unread.filter((group) => group.hasJournalTail && group.isLoading && group.failure === undefined);
         return unread.length > 0;
       },
+      isHeld: (group) => this.order.isHeld(group),
       partnersOf: (group) => this.uploads.bundles.partnersOf(group),
       isStuck: (group) =>
         !this.expectsToSend(group) ||
         this.#link.isUnserved(group.key) ||
         this.#reported.has(group.engine?.ownRuns()[0] as Run) ||
         this.uploads.bundles.withholds(group),
-    });
+    };
   }
 
   /** Whether the present user has unconfirmed writes that the last known level allows. */
@@ -198,6 +208,7 @@ export class OwnWrites {
   confirmed(group: Group, run: Run): void {
     this.#link.retention.confirmed(group, run);
     this.doubts.confirmed(group, run);
+    this.order.confirmed();
     this.#link.provisional.setAside.confirmed(group.key, run);
   }
 

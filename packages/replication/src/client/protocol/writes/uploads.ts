@@ -12,6 +12,7 @@ import { messageHeadBytes } from "../../rebase/message-sizes.ts";
 import { type ProvisionalEngine, asProvisional } from "../../rebase/provisional-engine.ts";
 import type { ClientCore } from "../client-core.ts";
 import type { Authors } from "./authors.ts";
+import type { BacklogOrder } from "./backlog-order.ts";
 import { isBlind } from "./blind-documents.ts";
 import { type Bundle, Bundles, type BundlesEnvironment } from "./bundles.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
@@ -36,6 +37,7 @@ export interface UploadsEnvironment
   readonly authors: Authors;
   readonly clock: ServerClock;
   readonly doubts: Doubts;
+  readonly order: BacklogOrder;
   random(): number;
   wake(): void;
   /** The server, if writes to the group may go to it now. */
@@ -172,6 +174,7 @@ export class Uploads {
   }
 
   flush(server: Peer): void {
+    this.#environment.order.review(server);
     const unfinished: Group[] = [];
     let looks = 0;
     for (const group of this.#due) {
@@ -294,6 +297,7 @@ export class Uploads {
       if (!known.covers(run.actor, run.lastSeq)) {
         unacknowledged.replace(index, this.bundles.isolate(group, run));
         run = unacknowledged.divide(index, Math.min(RUN_BYTES_MAX, bytesMax));
+        while (this.#environment.order.splits(group, run)) run = unacknowledged.divide(index, run.bytes.length / 2);
         if (this.bundles.noteOf(group, run)?.omit !== undefined)
           return upload.isComplete ? this.#block(server, group) : next;
         if (!upload.isComplete && !run.canFollow(known)) break;
@@ -302,6 +306,7 @@ export class Uploads {
           return index === 0 && upload.isComplete && !unacknowledged.runs.every(isForeign)
             ? this.#block(server, group)
             : next;
+        if (!isWide && this.#environment.order.holds(group, run)) break;
         if (!upload.isComplete) known.set(run.actor, run.lastSeq);
         next.push(run);
         isWide ||= this.bundles.isTied(group, run);
