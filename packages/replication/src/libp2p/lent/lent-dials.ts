@@ -1,4 +1,5 @@
 // Connections of a lent node for the transport's dials: an existing one if possible, or else a new one.
+import { onAbort } from "@coppice/storage/basics";
 import type { Connection, ConnectionGater } from "@libp2p/interface";
 import { peerIdFromString } from "@libp2p/peer-id";
 import type { Multiaddr } from "@multiformats/multiaddr";
@@ -99,9 +100,9 @@ export class LentDials {
   async #connect(address: Multiaddr, signal: AbortSignal): Promise<Connection> {
     const { connectionGater, transportManager } = (this.#node as Internals).components ?? {};
     const [peer, text] = [peerOf(address), address.toString()];
-    const options = { signal, onProgress: this.#watchHandshake(address) };
+    const onProgress = this.#watchHandshake(address);
     if (transportManager === undefined || connectionGater === undefined || text.startsWith("/dnsaddr/")) {
-      return await this.#node.dial(address, { ...options, force: true });
+      return await this.#node.dial(address, { signal, onProgress, force: true });
     }
     if (this.#node.status !== "started") throw new ReplicationError("DIAL_FAILED", "the libp2p node has stopped");
     if (peer !== undefined && (await connectionGater.denyDialPeer?.(peerIdFromString(peer))) === true) {
@@ -112,6 +113,10 @@ export class LentDials {
       const message = `the libp2p node cannot dial ${text}: it has no transport for that address, or its connectionGater denies it`;
       throw new ReplicationError("BAD_ADDRESS", message);
     }
-    return await transportManager.dial(address, options);
+    // A TCP socket stays bound to the signal of its dial, but the connection is the program's from then on.
+    const dialling = new AbortController();
+    signal.throwIfAborted();
+    const stop = onAbort(signal, () => dialling.abort(signal.reason));
+    return await transportManager.dial(address, { signal: dialling.signal, onProgress }).finally(stop);
   }
 }
