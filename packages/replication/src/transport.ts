@@ -37,6 +37,8 @@ export interface TransportEvents {
    * Reports that a batch of frames has been delivered, so that the node can act immediately instead of a moment later.
    */
   delivered?(): void;
+  /** Reports that a part of a large frame has arrived, so that the node does not take a slow peer for a silent one. */
+  arriving?(link: Link): void;
   /** The link's queue is below its mark again after `send` returned false. */
   drained(link: Link): void;
   /** Reports an event that ended no link, such as a refused peer or a dial that will be retried. */
@@ -107,6 +109,8 @@ export interface Transport {
         onChange(fn: () => void): () => void;
         /** The node sets this property if it exists. Called when this device leaves its members, or returns after a removal. */
         onDiscard?: (() => void) | undefined;
+        /** The same, when a device has accepted this one's code, and before the two link. */
+        onJoin?: (() => void) | undefined;
       }
     | undefined;
   /**

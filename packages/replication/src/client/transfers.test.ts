@@ -108,3 +108,27 @@ describe("a credential passes an upload", () => {
     expect([photos.has("large"), line.bytes < BYTES]).toEqual([false, true]);
   });
 });
+
+test(
+  "a member does not request a large write from a second peer while the first is sending it",
+  { tags: "deep" },
+  async () => {
+    await using app = new Application();
+    const [slow, other] = [new Line(), new Line()];
+    const often = { types, syncIntervalMs: 20 };
+    const writer = await app.start("a", [], { types, transport: slow.wrap(app.network.transport("a")) });
+    const second = await app.start("b", ["a"], { ...often, transport: other.wrap(app.network.transport("b")) });
+    await (await writer.open("photos", map)).mutate((it) => it.set("first", "x"));
+    const phone = await app.start("phone", ["a"], often);
+    await app.converged();
+    // A fragment leaves for the phone every third of a second.
+    app.network.setFaults({ bytesPerSecond: 100_000 }, "a", "phone");
+    await (await writer.open("photos", map)).mutate((it) => it.set("large", "x".repeat(150_000)));
+    await expect.poll(() => second.group("photos")?.events, POLL).toBe(2);
+    await expect.poll(() => phone.peers()[0]?.bytesIn, POLL).toBeGreaterThan(32_000);
+    other.bytes = 0;
+    await phone.connect("memory:/b");
+    await app.converged();
+    expect([slow.bytes > 300_000, other.bytes]).toEqual([true, 0]);
+  },
+);

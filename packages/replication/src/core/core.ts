@@ -466,6 +466,12 @@ export class Core {
     this.#wake();
   }
 
+  /** See `TransportEvents.arriving`. */
+  arriving(link: Link): void {
+    const peer = this.peers.get(link.peer);
+    if (peer !== undefined) this.#sync.antiEntropy.requests.progress(peer);
+  }
+
   drained(link: Link): void {
     this.#protocol.drained(link);
     this.#wake();

@@ -37,6 +37,8 @@ export interface ChannelEvents {
   delivered(): void;
   /** Any frame that is not data. */
   control(type: FrameType, body: Uint8Array): void;
+  /** A part of a data frame has arrived. */
+  arriving?(): void;
   drained(): void;
   /** The stream has ended, or the other side broke the format, which `problem` says. */
   ended(problem: Error | undefined): void;
@@ -248,7 +250,10 @@ export class Channel {
     if (type === FrameType.data) return this.#events.data(this.#join(body, true));
     if (type !== FrameType.part && type !== FrameType.credit) return this.#events.control(type, body);
     if (window === undefined) throw new WireError(`a frame of type ${type} that was not agreed on`);
-    if (type === FrameType.part) return void this.#join(body, false);
+    if (type === FrameType.part) {
+      this.#join(body, false);
+      return this.#events.arriving?.();
+    }
     window.credit(decodeCredit(body, window.inFlight));
     this.#scheduleFlush();
   }

@@ -129,6 +129,9 @@ export class LinkTable {
     },
     delivered: () => this.#options.events.delivered?.(),
     control: (session, type, body) => this.#onControl(session, type, body),
+    arriving: ({ state, link }) => {
+      if (state === "up" && link !== undefined) this.#options.events.arriving?.(link);
+    },
     drained: (session) => {
       if (session.state === "up" && session.link !== undefined) this.#options.events.drained(session.link);
     },

@@ -11,6 +11,7 @@ export interface SessionEvents {
   /** The frames that came together have been told. */
   delivered(): void;
   control(session: Session, type: FrameType, body: Uint8Array): void;
+  arriving(session: Session): void;
   drained(session: Session): void;
   ended(session: Session, problem: Error | undefined): void;
 }
@@ -52,6 +53,7 @@ export class Session {
       data: (body) => events.data(this, body),
       delivered: () => events.delivered(),
       control: (type, body) => events.control(this, type, body),
+      arriving: () => events.arriving(this),
       drained: () => events.drained(this),
       ended: (problem) => events.ended(this, problem),
     });

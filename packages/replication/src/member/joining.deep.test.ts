@@ -133,6 +133,29 @@ test.for(["joins", "invites"])("a phone that %s gets the list of a single laptop
   expect(shown.value()).toEqual({ work: "1" });
 });
 
+test.for([false, true])("a phone pairs with a device that lacks the list (created again: %s)", async (recreates) => {
+  const path = await folder();
+  await using grove = new Grove();
+  const [laptop, tablet] = [await device(grove, "laptop", path), await device(grove, "tablet")];
+  await laptop.devices.join(await tablet.devices.invite());
+  await expect.poll(() => laptop.node.peers()).toHaveLength(1);
+  await grove.stop("laptop");
+  await write(
+    await grove.start("laptop", [], { storage: levelStorage(path), transport: libp2pTransport({ allow: [] }) }),
+    "work",
+  );
+  await grove.stop("laptop");
+  const phone = await device(grove, "phone");
+  await deleteSample(phone.node);
+  if (recreates) await write(phone.node, "own");
+  expect(tablet.node.group("list")).toBeUndefined();
+  await phone.devices.join(await tablet.devices.invite());
+  await expect.poll(() => phone.node.peers()).toHaveLength(1);
+  await grove.converged();
+  await device(grove, "laptop", path);
+  await expectEverywhere(grove, recreates ? ["own", "work"] : ["work"]);
+});
+
 test.for(["has left", "was removed"])("a device that %s and deletes its copy returns without harm", async (how) => {
   const path = await folder();
   await using grove = new Grove();

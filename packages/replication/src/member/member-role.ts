@@ -102,6 +102,7 @@ export class MemberRole extends LocalRole {
     );
     const bans = transport?.bans;
     if (bans !== undefined && "onDiscard" in bans) bans.onDiscard = () => members.outside.removed();
+    if (bans !== undefined && "onJoin" in bans) bans.onJoin = () => members.outside.joining();
   }
 
   async #storeAddresses(): Promise<void> {

@@ -343,6 +343,7 @@ export class Driver {
         this.core.frame(link, bytes);
       },
       delivered: () => this.core.endTick(),
+      arriving: (link) => this.core.arriving(link),
       drained: (link) => this.core.drained(link),
       notice: (code, message, peer) => this.notice(code, message, peer === undefined ? {} : { peer }),
       damaged: ({ id, record, action, reason }) => {

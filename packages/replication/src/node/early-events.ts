@@ -17,6 +17,7 @@ export class EarlyEvents {
     linkDown: (link, reason) => this.#pass((target) => target.linkDown(link, reason)),
     frame: (link, bytes) => this.#pass((target) => target.frame(link, bytes)),
     delivered: () => this.#target?.delivered?.(),
+    arriving: (link) => this.#target?.arriving?.(link),
     drained: (link) => this.#pass((target) => target.drained(link)),
     notice: (code, message, peer) => this.#pass((target) => target.notice(code, message, peer)),
     damaged: (damage) => this.#pass((target) => target.damaged(damage)),

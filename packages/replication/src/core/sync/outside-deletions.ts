@@ -38,6 +38,7 @@ interface RoleEnvironment {
   readonly antiEntropy: AntiEntropy;
   readonly table: {
     replace(group: Group, ref: GroupRef, how: { fill(next: GroupEngine): void; tellsWatchers: boolean }): void;
+    forget(group: Group, then: () => void): void;
   };
   readonly owner: { readonly pipeline: { supersede(state: GroupSnapshot): void } };
 }
@@ -87,6 +88,24 @@ export class OutsideDeletions {
   removed(): void {
     this.#own = undefined;
     this.#setCause("removed");
+  }
+
+  /**
+   * A new device is about to join others with a code. It withdraws its deletions unasked, because its first peer may be unable to
+   * object: that peer may be behind, or of an earlier release.
+   */
+  joining(): void {
+    const { core, table } = this.#role;
+    const isUnlinked = (): boolean => this.#cause === "new" && this.#own === undefined;
+    for (const key of isUnlinked() ? this.#laterEpochs().keys() : []) {
+      const group = core.groups.get(key) as Group;
+      const withdraw = (): void => {
+        if (isUnlinked()) this.#withdraw(group, { ...refOf(group), epoch: 1 });
+      };
+      if (group.phase !== "deleted") core.load(group, withdraw);
+      else if (group.handles > 0) withdraw();
+      else table.forget(group, () => this.#reportWithdrawal(group));
+    }
   }
 
   #setCause(cause: OutsideCause | undefined): void {
@@ -211,8 +230,12 @@ export class OutsideDeletions {
     }
     table.replace(group, ref, { fill: (next) => void (state && next.joinState(state)), tellsWatchers: fits });
     group.isUnseen = !group.isEmpty;
-    const message = `${name} was deleted here before this node joined; the members' group of that id stays`;
-    core.notice("DELETION_WITHDRAWN", message, { group: id });
+    this.#reportWithdrawal(group);
+  }
+
+  #reportWithdrawal({ id }: Group): void {
+    const message = `group ${formatGroupId(id)} was deleted here before this node joined; a group of the members with that id stays`;
+    this.#role.core.notice("DELETION_WITHDRAWN", message, { group: id });
   }
 
   #isCompared(peer: Peer): boolean {

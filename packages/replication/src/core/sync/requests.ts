@@ -3,6 +3,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Group } from "../directory/group.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { PeerRequests } from "../peers/peer-requests.ts";
+import { groupKeyIn } from "../wire/subjects.ts";
 
 /** Most open requests to one peer. Further groups that it offers wait, or are requested from another peer. */
 export const REQUESTS_MAX = 256;
@@ -172,6 +173,16 @@ export class Requests {
     if (hasArrived || deferred.has(key) || asked.has(key) || rested.has(key)) return void offers.delete(key);
     const source = this.#sources.get(key);
     const isAsked = source !== undefined && this.#core.peers.members.get(source.id) === source;
-    if (!isAsked && peer.requests.open < requestsMax(this.#core.peers.members.size)) this.ask(peer, group);
+    if (isAsked || peer.requests.open >= requestsMax(this.#core.peers.members.size)) return;
+    if (!this.isArriving(key, peer)) this.ask(peer, group);
+  }
+
+  /** Whether another peer is sending a large message of a group. A second copy would often share a slow line with the first. */
+  isArriving(key: string, beside: Peer): boolean {
+    for (const peer of this.#core.peers.members.values()) {
+      const head = peer === beside ? undefined : peer.reassembly.whole?.peek();
+      if (head !== undefined && peer.isReceiving(this.#core.now()) && groupKeyIn(head) === key) return true;
+    }
+    return false;
   }
 }

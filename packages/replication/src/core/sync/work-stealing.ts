@@ -26,7 +26,7 @@ export function stealRequests(core: CoreEnvironment, requests: Requests, idle: P
   );
   for (const key of keys.slice(-REQUESTS_MAX)) {
     const group = core.groups.get(key);
-    if (group !== undefined) requests.ask(idle, group);
+    if (group !== undefined && !requests.isArriving(key, idle)) requests.ask(idle, group);
   }
 }
 

@@ -92,3 +92,16 @@ function ofVector(reader: Reader): Subjects {
 function notice(...names: string[]): Subjects {
   return { rank: "notice", names };
 }
+
+/** The key of the group whose events or state begin with these bytes. */
+export function groupKeyIn(head: Uint8Array): string | undefined {
+  const kind = kindOf(head);
+  try {
+    return kind === "events" || kind === "state"
+      ? readGroup(new Reader(head, kind === "events" ? 2 : 1)).key
+      : undefined;
+  } catch {
+    // The message is validated when it is complete.
+    return undefined;
+  }
+}

@@ -86,6 +86,7 @@ export class Handshake {
     }
     // The host has not discarded its roll for a removal that arrived meanwhile.
     if (!wasRemoved && store.roll.isRemoved(host)) throw removed(host);
+    store.roll.onJoin?.();
     await store.add(host, undefined, ownEntryIn(told, host)?.lock);
     await this.#finish(host, told?.roll ?? []);
   }
