@@ -102,8 +102,8 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     bug(
       "a batch above the size limit is not divided",
       "client/protocol/writes/uploads",
-      "unacknowledged.divide(index, ",
-      "unacknowledged.divide(index, Infinity, ",
+      "unacknowledged.divide(index, Math.min(",
+      "unacknowledged.divide(index, Infinity, Math.min(",
     ),
     bug(
       "the times of a fast clock are not corrected",

@@ -9,7 +9,7 @@ import { AccessWorld } from "./access/world.ts";
 const SEEDS_FILE = new URL("../planted-bugs/seeds.json", import.meta.url);
 const SEEDS = JSON.parse(readFileSync(SEEDS_FILE, "utf8")) as Record<string, number | undefined>;
 const REGRESSIONS = [
-  ...REGRESSION_BUGS.map(
+  ...REGRESSION_BUGS.filter((bug) => bug.test === undefined).map(
     (bug) => [bug.name, bug, SEEDS[bug.name] ?? assert.fail(`"${bug.name}" has no seed`)] as const,
   ),
   ...SIMULATION_BUGS.map((bug) => [bug.name, bug, bug.seed] as const),

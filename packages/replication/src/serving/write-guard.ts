@@ -1,5 +1,5 @@
 // Applies an application's checks and the size limit to the writes of users, whichever way they reach this member.
-import { type Actor, CrdtError, type Dot, type Stamp, Trial, type TrialOutcome } from "@coppice/crdt";
+import { type Actor, CrdtError, type Dot, type Stamp, type Trial, type TrialOutcome } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import { selectionOf } from "../core/directory/selections.ts";
@@ -110,10 +110,13 @@ export class WriteGuard {
     runs: readonly Run[],
     restores: (() => void)[],
   ): void {
+    // See `Check.Trial`. Without a check, nothing reads the tables.
+    const check = this.#checks[0]?.[1];
+    if (check === undefined) return;
     const changesAs: Parameters<Preview>[1] = (type, version) => {
       const changes = new Map<string, unknown>();
       if (hasUnknownType || type.name !== typeName) return changes;
-      const trial = new Trial({ type, isKeyed: true, version }, state, (actor) => vector.get(actor));
+      const trial = new check.Trial({ type, isKeyed: true, version }, state, (actor) => vector.get(actor));
       for (const event of eventsOfAll(runs)) {
         if (vector.covers(event.actor, event.seq)) continue;
         const outcome = trial.apply(event.delta, event, false);
