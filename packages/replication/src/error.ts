@@ -18,6 +18,7 @@ export type ReplicationErrorCode =
   | "INVITE_EXPIRED"
   | "LIMIT_EXCEEDED"
   | "MALFORMED_FRAME"
+  | "MEMORY_SHORT"
   | "NOT_ADMITTED"
   | "NOT_REPLICATED"
   | "NO_MEMBERSHIP"
@@ -44,6 +45,10 @@ export class ReplicationError extends Error {
 
 export function closed(): ReplicationError {
   return new ReplicationError("CLOSED", "the node is closed");
+}
+
+export function isMemoryShort(error: unknown): error is ReplicationError {
+  return error instanceof ReplicationError && error.code === "MEMORY_SHORT";
 }
 
 /** Without a `reason` from a check, the cause is the access level. */

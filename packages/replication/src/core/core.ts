@@ -72,7 +72,7 @@ export class Core {
   declare readonly watch: SyncWatch;
   declare readonly unseen: UnseenWrites;
   readonly counts: Counts = noCounts();
-  readonly #housekeeping: Housekeeping;
+  declare readonly housekeeping: Housekeeping;
   readonly #backpressure: Backpressure;
   declare readonly pipeline: CommitPipeline;
   declare readonly selection: OwnSelection;
@@ -124,7 +124,7 @@ export class Core {
     });
     this.presence = this.#sync.presence;
     this.broadcasts = this.#sync.broadcasts;
-    this.#housekeeping = this.#newHousekeeping();
+    this.housekeeping = this.#newHousekeeping();
     this.#backpressure = new Backpressure(this.peerTable, this.#effects, options.limits.uncommittedBytesMax);
     this.role = createRole({
       ...options,
@@ -278,6 +278,7 @@ export class Core {
       add: (id, ref) => this.table.addFromPeer(id, ref),
       room: () => this.table.room(),
       load: (group, then) => this.table.load(group, then),
+      watched: (group, decoding) => this.table.watched(group, decoding),
       respond: (group, prepare) => {
         this.pipeline.respond(group, prepare);
         this.#wake();
@@ -374,7 +375,7 @@ export class Core {
 
   /** Unloads unused groups that exceed the memory limit. `tick` does this, too. */
   unloadIdle(): void {
-    this.#housekeeping.unloadIdle();
+    this.housekeeping.unloadIdle();
   }
 
   /** Reading has failed. Nothing stored is changed, and the group is not used until the next start. */
@@ -524,9 +525,9 @@ export class Core {
       this.pipeline.retry();
     }
     this.role.tick?.(now, isBeat);
-    for (const group of this.#housekeeping.comparisonsDue(now)) this.#compareGroup(group);
-    this.#housekeeping.snapshotsDue();
-    if (sweeps) this.#housekeeping.unloadIdle();
+    for (const group of this.housekeeping.comparisonsDue(now)) this.#compareGroup(group);
+    this.housekeeping.snapshotsDue();
+    if (sweeps) this.housekeeping.unloadIdle();
     this.#wake();
   }
 
@@ -539,12 +540,12 @@ export class Core {
 
   /** A snapshot of the group, unless nothing changed since the last. */
   requestSnapshot(group: Group): void {
-    this.#housekeeping.requestSnapshot(group);
+    this.housekeeping.requestSnapshot(group);
   }
 
   /** Stores what a start needs to know of a group: a snapshot, or only the end of a short journal. */
   checkpoint(group: Group): void {
-    this.#housekeeping.checkpoint(group);
+    this.housekeeping.checkpoint(group);
   }
 
   /** Ends the tick, if one has begun. */

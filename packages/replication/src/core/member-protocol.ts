@@ -79,6 +79,7 @@ export class MemberProtocol implements CoreRole {
   readonly extras: Extras = this;
   readonly decode: typeof decodeAnyMessage = decodeAnyMessage;
   declare readonly responder: Responder;
+  declare holder: CoreRole["holder"];
   declare readonly confirmations: Confirmations;
   declare readonly differences: PeerDifferences;
   declare readonly membership: ClosedMembership;

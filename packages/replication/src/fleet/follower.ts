@@ -4,7 +4,7 @@ import { backoffMs } from "@coppice/storage/basics";
 import { Interest, type SharedChanges } from "@coppice/storage/fleet";
 import { membersOf } from "../core/member-protocol.ts";
 import type { Group } from "../core/directory/group.ts";
-import { ReplicationError } from "../error.ts";
+import { ReplicationError, isMemoryShort } from "../error.ts";
 import { clientsOf } from "../serving/protocol.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import { Followed } from "./followed.ts";
@@ -47,7 +47,7 @@ export class Follower {
   readonly #stale = new Set<Followed>();
   /** Those of them that the last round has had to leave out. */
   readonly #behind = new Set<Followed>();
-  /** Large groups that the core is still decoding. */
+  /** Groups that wait for memory, or that the core is still decoding. */
   readonly #restoring = new Set<Followed>();
 
   constructor(environment: FleetEnvironment, reader: GroupReader) {
@@ -152,9 +152,10 @@ export class Follower {
   fail(followed: Followed, cause: Error, tookMs: number): Error {
     const group = decodeGroupKey(followed.key);
     const message = `group ${formatGroupId(group)} is unavailable until the database can read and write it: ${cause.message}`;
-    const error = new ReplicationError("STORAGE_FAILED", message, { cause });
+    const error = isMemoryShort(cause) ? cause : new ReplicationError("STORAGE_FAILED", message, { cause });
     const pauseMs = Math.max(backoffMs(followed.failures++, RETRY_MS, RETRY_MS_MAX), PAUSE_FACTOR * tookMs);
-    if (followed.failure === undefined) this.#environment.notice("STORAGE_FAILED", message, { group });
+    if (followed.failure === undefined && error !== cause)
+      this.#environment.notice("STORAGE_FAILED", message, { group });
     if (followed.failure === undefined && this.required.has(followed.key))
       queueMicrotask(() => this.#environment.interrupt());
     followed.failure = { error, retryAt: performance.now() + pauseMs };
@@ -252,7 +253,7 @@ export class Follower {
     const [prefixes, stale] = [[...this.#prefixes], new Set(this.#stale)];
     for (const [selection, prefix] of prefixes)
       if (prefix.after !== undefined) for (const followed of await this.#list(selection, prefix)) stale.add(followed);
-    for (const followed of this.#restoring) if (!this.isRestoring(followed)) this.#restoring.delete(followed);
+    for (const followed of this.#restoring) if (!this.isRestoring(followed)) this.#restored(followed);
     for (let due = [...this.#stale].filter((followed) => stale.has(followed) && this.#isDue(followed)); due.length > 0;)
       due = await this.#read(due);
     for (const followed of this.failed) {
@@ -261,6 +262,15 @@ export class Follower {
       followed.needsLoad = false;
       if (discarded !== undefined && !isSuspect && (failure?.retryAt ?? 0) <= performance.now()) this.doubt(followed);
     }
+  }
+
+  /** The directory lacks what was read of a group that has found no memory, so it must not answer for that group. */
+  #restored(followed: Followed): void {
+    this.#restoring.delete(followed);
+    const group = this.#environment.core.groups.get(followed.key);
+    if (!isMemoryShort(group?.failure)) return;
+    followed.read = -1;
+    this.fail(followed, group.failure, 0);
   }
 
   /** Reads the groups that permissions depend on, also during a round. `poll` is called before they are applied. */

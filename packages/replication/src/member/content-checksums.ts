@@ -117,6 +117,7 @@ export class ContentChecksums {
     writer.reset();
     try {
       if (stored !== undefined && domain !== undefined) {
+        if (core.table.admission?.admitsNow(stored.body.length) === false) return undefined;
         const type = core.type(stored.row.type);
         for (const lane of stored.row.digest) writer.uint32(lane);
         type?.canonical(type.decode(stored.body), writer);

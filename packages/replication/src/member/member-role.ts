@@ -2,6 +2,8 @@
 import { type GroupId, type NodeRecord, domainOf, encodeGroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
+import { createAdmission } from "#heap";
+import type { Group } from "../core/directory/group.ts";
 import { ARRIVAL_NOTE } from "../core/sync/awaited-restores.ts";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
@@ -71,7 +73,11 @@ export class MemberRole extends LocalRole {
     }
     this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
     if (options.access !== undefined || options.clients !== undefined) repeatRechecks(this.driver, members, access);
+    const admission = createAdmission(this.driver);
+    this.#services.admission = this.driver.core.table.admission = admission;
+    members.holder = admission?.messages;
     await super.start(former, signal);
+    admission?.start();
     this.#services.firstCopy = this.#stored?.firstCopy();
     if (this.#services.firstCopy?.isNewMember === true) members.responder.newcomer.begin();
     if (this.#stored !== undefined) this.#guardJoining(this.#stored);
@@ -125,6 +131,17 @@ export class MemberRole extends LocalRole {
 
   protected override knownAddresses(former: readonly string[]): readonly string[] {
     return this.#known.toStore(former);
+  }
+
+  /** A new group has nothing to load, but the writes that follow take memory, and those cannot wait. */
+  protected override permit(
+    { id, key }: Pick<Group, "id" | "key">,
+    _needed: unknown,
+    signal: AbortSignal | undefined,
+  ): Promise<void> | undefined {
+    const { admission } = this.#services;
+    if (admission === undefined || admission.admitsNow(0) || this.driver.core.groups.has(key)) return undefined;
+    return admission.run(id, 0, signal, () => {});
   }
 
   protected override needsProbe(key: string): boolean {

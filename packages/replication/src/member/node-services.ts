@@ -12,6 +12,8 @@ import { AccessControl } from "../access/access-control.ts";
 import type { Accounts } from "../serving/accounts/accounts.ts";
 import { ContentChecksums } from "./content-checksums.ts";
 import { adoptScanned } from "../core/lifecycle/group-table.ts";
+import { storedBytes } from "../core/lifecycle/load-admission.ts";
+import type { HeapAdmission } from "../heap/heap-admission.ts";
 import { MemberProtocol } from "../core/member-protocol.ts";
 import type { WriteGuard } from "../serving/write-guard.ts";
 import type { Driver } from "../node/driver.ts";
@@ -39,6 +41,8 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare readonly access: AccessControl;
   /** Of a member with a storage of its own. */
   firstCopy: FirstCopy | undefined;
+  /** Of a member or a server of a fleet, except in a browser. */
+  declare admission: HeapAdmission | undefined;
   declare accounts: Accounts | undefined;
   /** A node with feeds sets these two before the role starts. */
   declare guard: WriteGuard;
@@ -114,8 +118,11 @@ export class NodeServices<OwnRole extends Role = Role> {
   /** Activates the resting groups of a page of a scan; returns their keys. */
   adopt(page: readonly StoredGroup[]): readonly string[] {
     const keys: string[] = [];
-    for (const stored of page)
+    for (const stored of page) {
+      // The scan does not wait. What it leaves out is loaded one by one.
+      if (this.admission?.admitsNow(storedBytes(stored)) === false) break;
       if (adoptScanned(this.#driver.core.table, stored, this.#driver.options.now())) keys.push(stored.row.key);
+    }
     this.#loads += keys.length;
     // The periodic unloading would be too late for a fast scan.
     this.#adopted += keys.length;

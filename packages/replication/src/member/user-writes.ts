@@ -9,6 +9,7 @@ import { type Objection, type WriteGuard, type WrittenEvent, retried } from "../
 import type { GroupEngine } from "../core/group/engine.ts";
 import { Bucket } from "../core/peers/peer-meter.ts";
 import { ReplicationError } from "../error.ts";
+import type { HeapAdmission } from "../heap/heap-admission.ts";
 import type { Driver } from "../node/driver.ts";
 import { known } from "../node/groups.ts";
 import { Replica } from "../replica/replica.ts";
@@ -38,6 +39,12 @@ export class UserWrites {
   /** Undefined for a node without users. A node with feeds creates this object before its accounts. */
   get accounts(): Accounts | undefined {
     return this.guard.budgets as Accounts | undefined;
+  }
+
+  /** Calls `write` once the heap has room for a request of so many bytes, whoever has sent it. Rejects with `MEMORY_SHORT`. */
+  withRoom<Result>(id: GroupId, bytes: number, signal: AbortSignal, write: () => Promise<Result>): Promise<Result> {
+    const admission = this.#driver.core.table.admission as HeapAdmission | undefined;
+    return admission?.admitsNow(bytes) === false ? admission.run(id, bytes, signal, write) : write();
   }
 
   /** Call before a group is opened for a user's write, which would create it with that type. */

@@ -14,7 +14,7 @@ import type { ReadLevel } from "../core/sync/member-reads.ts";
 import type { Origin } from "../core/group/changes.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import type { Level } from "../core/wire/messages.ts";
-import { ReplicationError, closed, groupDeleted } from "../error.ts";
+import { ReplicationError, closed, groupDeleted, isMemoryShort } from "../error.ts";
 import { type OptionNames, type SignalOptions, checkNames, checkSignal } from "../option-checks.ts";
 import type { GroupStatus } from "./group-status.ts";
 import type { PresenceEnvironment } from "./presence.ts";
@@ -69,10 +69,11 @@ export interface Precheck {
 /** Of the nodes for which `precheck` was called. */
 export const prechecks: WeakMap<Core, Precheck> = new WeakMap();
 
-/** Throws `GROUP_DELETED`, `STORAGE_FAILED` or `GROUP_DEGRADED` when a group that was to be loaded could not be. */
+/** Throws `GROUP_DELETED`, `MEMORY_SHORT`, `STORAGE_FAILED` or `GROUP_DEGRADED` when a group that was to be loaded could not be. */
 export function checkLoaded(group: Group): void {
   if (group.phase === "active") return;
   if (group.phase === "deleted") throw groupDeleted(group.id);
+  if (isMemoryShort(group.failure)) throw group.failure;
   const name = formatGroupId(group.id);
   if (group.phase === "stored") {
     const message = `group ${name} was not read: the storage failed; try again`;

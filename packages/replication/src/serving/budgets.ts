@@ -19,9 +19,7 @@ export interface Budgets {
   judgeTogether(runs: readonly (readonly [GroupEngine, Run])[]): Lack | undefined;
   /** Call before a run is applied. */
   chargeRun(user: User, engine: GroupEngine, run: Run): void;
-  /** Whether there is memory to load a group for a user now. */
-  mayLoad(user: User, key: string): boolean;
-  /** The same for a response, which may be large. */
+  /** Whether there is memory for the response about a group, which may be large. */
   mayRespond(user: User, client: Client, key: string): boolean;
   /** Counts a state of presence, which is known by `name`. False if there is no memory for it. */
   mayBePresent(user: User, name: string, bytes: number): boolean;

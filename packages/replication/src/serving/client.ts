@@ -34,7 +34,7 @@ export interface ClientEnvironment {
   answered(client: Client, keys: readonly string[] | undefined): void;
   /** Something is queued for the client, which may wait so long. */
   queued(client: Client, waitMs?: number): void;
-  defers(client: Client, key: string, isResponse: boolean): boolean;
+  defers(client: Client, key: string): boolean;
 }
 
 /**
@@ -190,9 +190,9 @@ export class Client extends Peer {
     return { groups: this.selections.groups, prefixes };
   }
 
-  /** Whether its account lacks the memory to load a group, or to answer a request for it. It is served again soon. */
-  override defers(key: string, isResponse: boolean): boolean {
-    return this.#environment.defers(this, key, isResponse);
+  /** Whether its account lacks the memory for the response about a group. It is served again soon. */
+  override defers(key: string): boolean {
+    return this.#environment.defers(this, key);
   }
 
   override post(message: Uint8Array, key?: string, waitMs?: number): void {

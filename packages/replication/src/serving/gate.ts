@@ -240,7 +240,6 @@ export class ClientGate {
 
   /** Whether the group is loaded, or deleted. If not, the client's messages pass the gate again when it is. */
   #load(client: Client, group: Group): boolean {
-    if (group.phase === "stored" && client.defers(group.key, false)) return false;
     if (group.phase === "stored" || (group.phase === "loading" && !client.loading.has(group))) {
       client.loading.add(group);
       this.#core.load(group, () => {

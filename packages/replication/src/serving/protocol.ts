@@ -128,7 +128,7 @@ export class ClientProtocol implements Serving {
         if (waitMs && this.gathering && client.hasRoom) this.gathering.hold(client, waitMs);
         else this.#due.add(client);
       },
-      defers: (client, key, isResponse) => this.#defers(client, key, isResponse),
+      defers: (client, key) => this.#defers(client, key),
     };
     const clientPresence = (this.#presence = new ClientPresence(core, environment, effects.guard));
     const holds = (key: string, isEnding?: boolean): boolean =>
@@ -258,9 +258,9 @@ export class ClientProtocol implements Serving {
     this.#deferred.clear();
   }
 
-  #defers(client: Client, key: string, isResponse: boolean): boolean {
+  #defers(client: Client, key: string): boolean {
     const [user, { budgets }] = [client.login.rights[0]?.user, this.#effects.guard];
-    const may = user && (isResponse ? budgets?.mayRespond(user, client, key) : budgets?.mayLoad(user, key));
+    const may = user && budgets?.mayRespond(user, client, key);
     if (may === false) this.#deferred.add(client);
     return may === false;
   }

@@ -84,6 +84,7 @@ const CODES: ReadonlyMap<string, number> = new Map([
   ["OUT_OF_REACH", EXIT.unavailable],
   ["RATE_LIMITED", EXIT.unavailable],
   ["RELAY_LIMITED", EXIT.unavailable],
+  ["MEMORY_SHORT", EXIT.unavailable],
   ["RESTORE_PENDING", EXIT.unavailable],
   ["STORAGE_FAILED", EXIT.unavailable],
   ["TIMEOUT", EXIT.unavailable],

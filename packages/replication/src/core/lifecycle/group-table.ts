@@ -11,7 +11,7 @@ import {
 } from "@coppice/storage";
 import { isRestoredEpoch } from "../group/restored-epoch.ts";
 import { subdocumentPrefix } from "../group/subdocument-ids.ts";
-import { ReplicationError, groupDeleted } from "../../error.ts";
+import { ReplicationError, groupDeleted, isMemoryShort } from "../../error.ts";
 import type { CommitPipeline } from "./commit-pipeline.ts";
 import { Run } from "../events/run.ts";
 import { equalDigest } from "../group/digest.ts";
@@ -22,6 +22,7 @@ import type { Group } from "../directory/group.ts";
 import { GroupDirectory } from "../directory/group-directory.ts";
 import type { RowNumber } from "../directory/group-rows.ts";
 import type { StepQueue, Steps } from "../steps.ts";
+import { type LoadAdmission, storedBytes } from "./load-admission.ts";
 import { LoadQueue } from "./load-queue.ts";
 import type { GroupRef } from "../wire/messages.ts";
 import { type EngineArguments, type EngineEnvironment, GroupEngine } from "../group/engine.ts";
@@ -112,6 +113,8 @@ export class GroupTable {
   declare onLoaded?: (group: Group) => void;
   /** Whether a domain may have stored groups that are not known yet. */
   declare isUnlisted?: (domain: string) => boolean;
+  /** Without it, every group is decoded as soon as it is read. */
+  declare admission: LoadAdmission | undefined;
   readonly #environment: GroupTableEnvironment;
   readonly #types = new Map<string, AnyCrdtType>();
   readonly #unlocked = new WeakMap<Group, AnyCrdtType>();
@@ -121,7 +124,7 @@ export class GroupTable {
   #hasToldFull = false;
   #lastSerial = 0;
   readonly #loading = new Map<Group, ((group: Group) => void)[]>();
-  /** Large groups that were read and are being decoded, each with its engine to be. */
+  /** Groups that were read, and wait for memory or are being decoded, each with its engine to be. */
   readonly #restoring = new Map<Group, GroupEngine>();
 
   constructor(environment: GroupTableEnvironment) {
@@ -277,25 +280,54 @@ export class GroupTable {
 
   /** What is stored of a group that the core asked for. */
   loaded(group: Group, stored: StoredGroup | undefined): void {
-    this.#queue.done(group);
-    if (group.phase !== "loading") return;
+    if (group.phase !== "loading") return this.#queue.done(group);
     const engine = this.#newEngine(group);
-    if (stored !== undefined) {
-      const restoring = engine.restore(stored);
-      try {
-        if (restoring.next().done !== true) {
-          this.#restoring.set(group, engine);
-          return this.#environment.steps.add(this.#restore(group, engine, stored, restoring));
-        }
-      } catch (error) {
-        return this.loadFailed(group, error);
-      }
-    } else if (group.isStored) {
+    if (stored !== undefined) return this.#admit(group, engine, stored);
+    this.#queue.done(group);
+    if (group.isStored) {
       // Nothing readable was left in storage, and the rest is in quarantine.
       group.isStored = false;
       engine.degraded = true;
     }
+    this.#activate(group, engine, undefined);
+  }
+
+  /** A group keeps its place among the reads while it waits for memory, which bounds the bytes that wait. */
+  #admit(group: Group, engine: GroupEngine, stored: StoredGroup): void {
+    this.#restoring.set(group, engine);
+    // It may be deleted or created again meanwhile.
+    const isWanted = (): boolean => this.#restoring.get(group) === engine;
+    const run = (): void => {
+      this.#queue.done(group);
+      if (isWanted()) this.#decode(group, engine, stored);
+    };
+    if (this.admission === undefined) return run();
+    const refuse = (error: Error): void => void (isMemoryShort(error) && this.loadFailed(group, error));
+    this.admission.admit({ id: group.id, bytes: storedBytes(stored), isWanted, run, refuse });
+  }
+
+  #decode(group: Group, engine: GroupEngine, stored: StoredGroup): void {
+    const restoring = this.watched(group, engine.restore(stored));
+    try {
+      if (restoring.next().done !== true)
+        return this.#environment.steps.add(this.#restore(group, engine, stored, restoring));
+      this.#giveType(engine);
+    } catch (error) {
+      return this.loadFailed(group, error);
+    }
+    this.#restoring.delete(group);
     this.#activate(group, engine, stored);
+  }
+
+  /** The code of a type may have been registered while the group was loading. */
+  #giveType(engine: GroupEngine): void {
+    const type = this.#types.get(engine.typeName);
+    if (type !== undefined) engine.register(type);
+  }
+
+  /** See `LoadAdmission.watch`. */
+  watched<Result>({ id }: Group, decoding: Steps<Result>): Steps<Result> {
+    return this.admission?.watch(id, decoding) ?? decoding;
   }
 
   #newEngine(group: Group): GroupEngine {
@@ -312,8 +344,7 @@ export class GroupTable {
         // It was deleted or created anew meanwhile.
         if (this.#restoring.get(group) !== engine) return;
       }
-      const type = this.#types.get(group.typeName);
-      if (type !== undefined) engine.register(type);
+      this.#giveType(engine);
     } catch (error) {
       return this.loadFailed(group, error);
     }
@@ -326,6 +357,7 @@ export class GroupTable {
   #activate(group: Group, engine: GroupEngine, stored: StoredGroup | undefined): void {
     if (stored !== undefined) this.#environment.restored(engine, stored);
     group.activate(engine);
+    this.admission?.activated(group);
     this.onLoaded?.(group);
     group.stateBytes = stored?.snapshot?.body.length ?? 0;
     group.journalBytes = stored?.records.reduce((sum, record) => sum + record.bytes.length, 0) ?? 0;
@@ -346,7 +378,7 @@ export class GroupTable {
   }
 
   /**
-   * Nothing stored is touched: the group stays as it is on disk. When the storage only did not answer, it is read again
+   * Nothing stored is touched: the group stays as it is on disk. When only memory was short or the storage did not answer, it is read again
    * the next time it is needed; otherwise it takes no part until the next start.
    */
   loadFailed(group: Group, error: unknown): void {
@@ -356,9 +388,10 @@ export class GroupTable {
     group.failure = error;
     this.#restoring.delete(group);
     this.#loading.delete(group);
-    if (error instanceof StorageError && (error.code === "IO" || error.code === "FULL")) {
+    const isUnread = error instanceof StorageError && (error.code === "IO" || error.code === "FULL");
+    if (isUnread || isMemoryShort(error)) {
       group.phase = "stored";
-      this.#notice("STORAGE_FAILED", group, `was not read: ${error.message}`);
+      if (isUnread) this.#notice("STORAGE_FAILED", group, `was not read: ${error.message}`);
       return this.#environment.moved(group);
     }
     group.fail();

@@ -51,17 +51,30 @@ export class Housekeeping {
   unloadIdle(): void {
     const { table } = this.#environment;
     const limits = { graceMs: this.#options.idleGraceMs, bytesMax: this.#options.limits.idleBytesMax };
-    for (const group of idleGroups(table.active, this.#options.now(), limits, (idle) => this.#canUnload(idle))) {
-      const { engine } = group;
-      // Without a checkpoint the group would have to be loaded again at the next start.
-      if (group.journalBytes > 0 && engine?.hasUnknownType === false && engine.version !== group.checkpointVersion) {
-        this.checkpoint(group);
-      } else {
-        table.unload(group);
-        this.#environment.counts.unloads++;
-      }
-    }
+    for (const group of idleGroups(table.active, this.#options.now(), limits, (idle) => this.#canUnload(idle)))
+      this.#unload(group, false);
     table.groups.rest();
+  }
+
+  /** Unloads an unused group to make room. Returns false if it must be stored first, and then begins that. */
+  evict(group: Group, isUrgent: boolean): boolean {
+    if (this.#canUnload(group)) return this.#unload(group, isUrgent);
+    if (!this.#environment.pipeline.isSnapshotting(group)) this.checkpoint(group);
+    return false;
+  }
+
+  #unload(group: Group, isUrgent: boolean): boolean {
+    const { engine } = group;
+    const hasTail =
+      group.journalBytes > 0 && engine?.hasUnknownType === false && engine.version !== group.checkpointVersion;
+    // Without a checkpoint the group would have to be loaded again at the next start.
+    if (hasTail && !isUrgent) {
+      this.checkpoint(group);
+      return false;
+    }
+    this.#environment.table.unload(group);
+    this.#environment.counts.unloads++;
+    return true;
   }
 
   #canUnload(group: Group): boolean {

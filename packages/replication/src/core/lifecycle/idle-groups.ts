@@ -40,6 +40,6 @@ function totalBytes(groups: readonly Group[]): number {
   return groups.reduce((sum, group) => sum + bytesOf(group), 0);
 }
 
-function bytesOf({ stateBytes, journalBytes, engine }: Group): number {
+export function bytesOf({ stateBytes, journalBytes, engine }: Group): number {
   return GROUP_BYTES + stateBytes + journalBytes + (engine?.recentBytes ?? 0);
 }

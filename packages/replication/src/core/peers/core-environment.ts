@@ -2,7 +2,7 @@ import type { VersionVector } from "@coppice/crdt";
 import type { GroupId, GroupNote } from "@coppice/storage";
 import type { PeerId } from "../../transport.ts";
 import type { NoticeSubject } from "../notice.ts";
-import type { StepQueue } from "../steps.ts";
+import type { StepQueue, Steps } from "../steps.ts";
 import type { Counts } from "../counts.ts";
 import type { Group } from "../directory/group.ts";
 import type { GroupDirectory } from "../directory/group-directory.ts";
@@ -42,6 +42,8 @@ export interface CoreEnvironment {
   /** See `CoreOptions`. */
   readonly smallStateBytes: number | undefined;
   readonly steps: StepQueue;
+  /** The same steps, which may throw `MEMORY_SHORT`. */
+  watched<Result>(group: Group, decoding: Steps<Result>): Steps<Result>;
   /** Which single groups this node replicates. */
   readonly selection: OwnSelection;
   /** Adds a group that was never stored here. */

@@ -118,7 +118,7 @@ export class Peer {
   compared?(): Pick<Selections, "groups" | "prefixes">;
 
   /** Of a client: whether a request must wait for memory. */
-  defers?(key: string, isResponse: boolean): boolean;
+  defers?(key: string): boolean;
 
   /** Of a client: whether presence or a broadcast of this origin is its own. That of a member has the id of the member. */
   isOriginOf?(origin: string): boolean;

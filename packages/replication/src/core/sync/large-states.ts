@@ -1,6 +1,7 @@
 // Joins states that take several steps to decode.
 import { CrdtError } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
+import { isMemoryShort } from "../../error.ts";
 import type { Group } from "../directory/group.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
@@ -45,7 +46,7 @@ export class LargeStates {
   *#decode(peer: Peer, group: Group, engine: GroupEngine, state: State, decoding: Steps<unknown>): Steps {
     const postponed = this.#joining.get(group) ?? [];
     try {
-      const decoded = yield* decoding;
+      const decoded = yield* this.#core.watched(group, decoding);
       yield;
       this.#join(peer, group, engine, state, decoded);
     } catch (error) {
@@ -66,6 +67,8 @@ export class LargeStates {
   }
 
   #refuse(peer: Peer, group: Group, error: unknown): void {
+    // It was reported, and a later comparison requests the state again.
+    if (isMemoryShort(error)) return;
     if (!(error instanceof CrdtError)) throw error;
     const message = `group ${formatGroupId(group.id)}: a state cannot be joined: ${error.message}`;
     this.#core.notice("MALFORMED_FRAME", message, { peer: peer.id, group: group.id });

@@ -31,10 +31,18 @@ export interface MemberMessages {
   take(peer: Peer, message: Message): void;
 }
 
+/** Keeps messages back while there is no memory for them. */
+export interface MessageHolder {
+  mustWait(peer: Peer, message: Message): boolean;
+  /** Calls `handle` later, or never. */
+  hold(peer: Peer, message: Message, handle: () => void): void;
+}
+
 /** What a role adds to links and messages, in the order of a link's life. */
 export interface PeerRole {
   readonly extras?: MemberMessages | undefined;
   readonly responder?: Responder;
+  readonly holder?: MessageHolder | undefined;
   /** The hello of every peer, if that need not be awaited. */
   readonly assumedHello?: Hello;
   /** Without it, a peer has no rate limits. */
@@ -168,17 +176,31 @@ export class PeerProtocol {
     const peer = this.#peers.members.get(link.peer);
     if (peer === undefined) return;
     peer.counts.bytesIn += bytes.length;
-    try {
+    this.#guard(peer, () => {
       // The whole frame is decoded before any message is handled.
       const messages = unpackFrame(bytes).map((encoded) => this.#decode(encoded));
       chainMessages(messages);
-      for (const message of messages) this.#message(peer, message);
+      for (const message of messages) this.#take(peer, message);
+    });
+  }
+
+  #guard({ id }: Peer, handle: () => void): void {
+    try {
+      handle();
     } catch (error) {
       if (!isPeersFault(error)) throw error;
       this.#core.counts.framesRejected++;
-      this.#core.notice("MALFORMED_FRAME", `${error.message}; the link is closed`, { peer: link.peer });
-      this.#environment.drop(link.peer);
+      this.#core.notice("MALFORMED_FRAME", `${error.message}; the link is closed`, { peer: id });
+      this.#environment.drop(id);
     }
+  }
+
+  /** A fragment never waits, so that the message which it completes takes its place in the order. */
+  #take(peer: Peer, message: Message | undefined): void {
+    const { holder } = this.#role;
+    if (message === undefined || message.kind === "fragment" || holder?.mustWait(peer, message) !== true)
+      return this.#message(peer, message);
+    holder.hold(peer, message, () => this.#guard(peer, () => this.#message(peer, message)));
   }
 
   #message(peer: Peer, received: Message | undefined): void {
@@ -234,7 +256,7 @@ export class PeerProtocol {
       case "fragment": {
         antiEntropy.requests.progress(peer);
         const whole = peer.reassembly.add(message);
-        return whole === undefined ? undefined : this.#message(peer, this.#decode(whole));
+        return whole === undefined ? undefined : this.#take(peer, this.#decode(whole));
       }
       default:
         return this.#role.extras?.take(peer, message);

@@ -59,7 +59,7 @@ export class Responses {
     if (peer.hasRoom) responsesOf(peer).coming = undefined;
     if (waiting.size === 0) return urgent.size === 0 ? undefined : urgent.clear();
     // Many at a time: a storage reads them together.
-    if (reading.size > READS_MAX / 2) return;
+    if (reading.size > READS_MAX / 2 && reading.values().next().value?.phase === "loading") return;
     if (!peer.hasRoom) return this.#resumeSmall(peer);
     // Reading these has failed.
     for (const group of reading) if (group.phase !== "loading") reading.delete(group);
@@ -68,7 +68,7 @@ export class Responses {
     for (const line of [urgent, waiting]) {
       for (const key of line.keys()) {
         if (!peer.hasRoom || reading.size >= READS_MAX || bytes >= READ_BYTES_MAX) return;
-        if (peer.defers?.(key, true) === true) return;
+        if (peer.defers?.(key) === true) return;
         bytes += this.#core.groups.get(key)?.bytes ?? 0;
         this.#next(peer, key);
       }
@@ -84,7 +84,7 @@ export class Responses {
       for (const key of line.keys()) {
         if (++looks > LOOKS_MAX) break;
         const group = this.#core.groups.get(key);
-        if (group !== undefined && fitsBeside(peer, group) && peer.defers?.(key, true) !== true) this.#next(peer, key);
+        if (group !== undefined && fitsBeside(peer, group) && peer.defers?.(key) !== true) this.#next(peer, key);
       }
     }
   }

@@ -17,11 +17,11 @@ import type { PeerId } from "../../transport.ts";
 import { clientsOf } from "../protocol.ts";
 import { type Account, GROUP_BYTES } from "./account.ts";
 import { automergeMemory } from "./automerge-memory.ts";
-import { heapBytesMax } from "./heap.ts";
+import { type Room, room } from "../../heap/room.ts";
 import { Imports } from "./imports.ts";
 import { Ledger } from "./ledger.ts";
-import { LinkMemory } from "./link-memory.ts";
-import { MemoryGuard, encodedBytes } from "./memory-guard.ts";
+import { LinkMemory, encodedBytes } from "./link-memory.ts";
+import { MemoryGuard } from "./memory-guard.ts";
 import { PresenceMemory } from "./presence-memory.ts";
 import { TimeShares } from "./time-shares.ts";
 import { EXPANSION_MAX, deltaMemory, isAutomerge, isYjs, yjsMemory } from "./write-memory.ts";
@@ -33,18 +33,14 @@ const UNSAVED_PART = 1 / 256;
 /** A recount that takes over a few milliseconds is not repeated for this many times as long. */
 const RECOUNT_REST = 20;
 const RECOUNT_FREE_MS = 5;
-/** What one write may take of the heap. */
-const WRITE_PART = 1 / 4;
-/** And the updates that wait in documents, since one small update can release them all. */
-const WAITING_PART = 1 / 8;
 /** A change of Automerge counts with its size, or with its memory divided by this. Typed text gives about the same. */
 const MEMORY_PER_BYTE = 128;
 /** A decoded state vector of Yjs takes this multiple of its size. */
 const VECTOR_EXPANSION = 16;
 const NOTICE_MS = 10_000;
-const NO_MEMORY: Objection = {
+const NO_MEMORY: Lack = {
   cause: "unavailable",
-  reason: "the server is short of memory, and this account has much data in it; delete data or try again later",
+  reason: "the server is short of memory; delete data or try again later",
 };
 
 const TOO_MANY: Objection = { cause: "unavailable", reason: "the writes have too many parts for the server's memory" };
@@ -72,7 +68,8 @@ interface Usage extends Pick<Account, "bytes" | "groups" | "connections" | "watc
 export class Accounts implements Budgets {
   readonly ledger: Ledger;
   readonly memory: MemoryGuard;
-  readonly heapBytesMax: number = heapBytesMax();
+  readonly room: Room = room;
+  readonly heapBytesMax: number = room.heap.bytesMax;
   readonly #driver: Driver;
   readonly #environment: AccountsEnvironment;
   readonly #linkMemory = new LinkMemory((client) => this.#clientOf(client.id) === client);
@@ -100,7 +97,12 @@ export class Accounts implements Budgets {
   }
 
   #fits(memoryBytes: number): boolean {
-    return memoryBytes <= WRITE_PART * this.heapBytesMax;
+    return memoryBytes <= room.atOnceBytesMax;
+  }
+
+  /** Whether any write of so many bytes fits, so that its content need not be examined. Not for Automerge. */
+  #isHarmless(bytes: number): boolean {
+    return this.#fits(EXPANSION_MAX * bytes) && room.isAmple(EXPANSION_MAX * bytes);
   }
 
   isTight(user: User, key: string, bytes: number): boolean {
@@ -108,8 +110,7 @@ export class Accounts implements Budgets {
     return (
       isAutomerge(this.#driver.core.groups.get(key)?.typeName) ||
       this.#isHalfFull(user, account, bytes) ||
-      this.memory.isFull(account, key, bytes) ||
-      !this.#fits(EXPANSION_MAX * bytes)
+      !this.#isHarmless(bytes)
     );
   }
 
@@ -118,12 +119,12 @@ export class Accounts implements Budgets {
     let [total, encoded, decoded] = [0, 0, 0];
     return (event) => {
       const [{ delta }, { type, key }] = [event, engine];
-      const isSmall = this.#fits(EXPANSION_MAX * (encoded += delta.length)) && !isAutomerge(type.name);
+      const isSmall = this.#isHarmless((encoded += delta.length)) && !isAutomerge(type.name);
       const own = isSmall ? 0 : deltaMemory(type, delta);
       if (!this.#fits(own)) return tooComplex(isBuiltIn(type));
       // Nothing is wrong with this event. It is sent again once the earlier ones are applied.
       if (!this.#fits((decoded += own))) return TOO_MANY;
-      const isFull = this.memory.isFull(this.ledger.of(user.id), key, total + weight(type.name, delta, () => own));
+      const isFull = !this.memory.fits(this.ledger.of(user.id), key, decoded);
       // A deletion in Yjs splits items, and so may take memory.
       if (isFull && isYjs(type)) return NO_MEMORY;
       if (rebaserOf(type)?.onlyDeletes?.(delta) === true) return undefined;
@@ -137,27 +138,33 @@ export class Accounts implements Budgets {
   }
 
   judgeTogether(runs: readonly (readonly [GroupEngine, Run])[]): Lack | undefined {
-    const isSmall = this.#fits(EXPANSION_MAX * runs.reduce((sum, [, { bytes }]) => sum + bytes.length, 0));
+    for (const [{ key }] of runs) this.memory.spare(key);
+    const isSmall = this.#isHarmless(runs.reduce((sum, [, { bytes }]) => sum + bytes.length, 0));
     if (isSmall && !runs.some(([{ typeName }]) => isAutomerge(typeName))) return undefined;
     let decoded = 0;
     for (const [{ type }, run] of runs) for (const { delta } of eventsOf(run)) decoded += deltaMemory(type, delta);
-    return this.#fits(decoded) ? undefined : tooComplex(runs.every(([{ type }]) => isBuiltIn(type)));
+    if (!this.#fits(decoded)) return tooComplex(runs.every(([{ type }]) => isBuiltIn(type)));
+    return room.fits(decoded) ? undefined : NO_MEMORY;
   }
 
   /** The objection to decoding a message of an editor, or the body of a request. */
   judgeDecoding(format: DocumentBytes, bytes: Uint8Array): Objection | undefined {
-    if (format === "yjs" && this.#fits(EXPANSION_MAX * bytes.length)) return undefined;
-    return this.#fits(MEMORY_OF[format](bytes)) ? undefined : tooComplex(false);
+    return this.#judgeBytes(format, bytes, (memoryBytes) => room.fits(memoryBytes));
+  }
+
+  #judgeBytes(format: DocumentBytes, bytes: Uint8Array, hasRoom: (memoryBytes: number) => boolean): Lack | undefined {
+    if (format === "yjs" && this.#isHarmless(bytes.length)) return undefined;
+    const memoryBytes = MEMORY_OF[format](bytes);
+    if (!this.#fits(memoryBytes)) return tooComplex(false);
+    return hasRoom(memoryBytes) ? undefined : NO_MEMORY;
   }
 
   /** The objection to the memory that an update of a document from HTTP or an editor takes. */
   judgeUpdate(user: User, { type, key }: GroupEngine, update: Uint8Array): Objection | undefined {
     // An editor that has nothing to add sends two zeros.
     if (update.length <= 2) return undefined;
-    const objection = this.judgeDecoding(isYjs(type) ? "yjs" : "automerge", update);
-    if (objection !== undefined) return objection;
-    const bytes = weight(type.name, update, automergeMemory);
-    return this.memory.isFull(this.ledger.of(user.id), key, bytes) ? NO_MEMORY : undefined;
+    const hasRoom = (memoryBytes: number): boolean => this.memory.fits(this.ledger.of(user.id), key, memoryBytes);
+    return this.#judgeBytes(isYjs(type) ? "yjs" : "automerge", update, hasRoom);
   }
 
   buildsAhead(user: User, message: Events, write: () => void): boolean {
@@ -168,7 +175,7 @@ export class Accounts implements Budgets {
   mayBuild(user: User, key: string, update: Uint8Array): boolean {
     const account = this.ledger.of(user.id);
     if (account.bytes + update.length > this.#bytesMax(user)) return false;
-    return !this.memory.isFull(account, key, update.length) && this.judgeDecoding("yjs", update) === undefined;
+    return this.#judgeBytes("yjs", update, (memoryBytes) => this.memory.fits(account, key, memoryBytes)) === undefined;
   }
 
   /** Counts an update that waits in a document for others, until the result is called. Undefined if there is no room. */
@@ -176,7 +183,8 @@ export class Accounts implements Budgets {
     const { length } = update;
     const bytes = GROUP_BYTES + MEMORY_OF[isYjs(engine.type) ? "yjs" : "automerge"](update);
     const held = this.#waitingBytes.get(user.id) ?? 0;
-    if (held > 0 && held + bytes > WAITING_PART * this.heapBytesMax) return undefined;
+    // The library decodes them again when it merges them.
+    if (held > 0 && 2 * (held + bytes) > room.shareBytes) return undefined;
     this.#waitingBytes.set(user.id, held + bytes);
     return () => {
       const left = (this.#waitingBytes.get(user.id) ?? 0) - bytes;
@@ -201,7 +209,7 @@ export class Accounts implements Budgets {
   /** The objection to making a group so much larger. */
   judge(user: User, engine: GroupEngine, bytes: number): Objection | undefined {
     const account = this.ledger.of(user.id);
-    if (this.memory.isFull(account, engine.key, bytes)) return NO_MEMORY;
+    if (!this.memory.fits(account, engine.key, Math.max(0, bytes))) return NO_MEMORY;
     const lack = (): string | undefined => {
       if (account.bytes + bytes > this.#bytesMax(user)) return `${this.#bytesMax(user)} bytes`;
       return account.groups >= groupsMax(user) && !account.shares.has(engine.key)
@@ -291,14 +299,10 @@ export class Accounts implements Budgets {
     return this.memory.isFilledBy(this.ledger.of(user.id));
   }
 
-  mayLoad(user: User, key: string): boolean {
-    return this.memory.mayLoad(this.ledger.of(user.id), key);
-  }
-
   mayRespond(user: User, client: Client, key: string): boolean {
     const group = this.#driver.core.groups.get(key);
     const bytes = group === undefined ? 0 : encodedBytes(group);
-    return this.#linkMemory.mayDownload(this.ledger.of(user.id), client, bytes) && this.mayLoad(user, key);
+    return this.#linkMemory.mayDownload(this.ledger.of(user.id), client, bytes);
   }
 
   mustWait(user: User): boolean {
@@ -412,7 +416,7 @@ export class Accounts implements Budgets {
 /** What a write counts in an account. */
 function weight(typeName: string, bytes: Uint8Array, memoryOf: (bytes: Uint8Array) => number): number {
   if (!isAutomerge(typeName)) return bytes.length;
-  return Math.max(bytes.length, Math.ceil(Math.min(memoryOf(bytes), heapBytesMax()) / MEMORY_PER_BYTE));
+  return Math.max(bytes.length, Math.ceil(Math.min(memoryOf(bytes), room.heap.bytesMax) / MEMORY_PER_BYTE));
 }
 
 /** Only built-in types can set a write aside. */

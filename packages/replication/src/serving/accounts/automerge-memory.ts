@@ -1,7 +1,7 @@
 // Estimates the memory that changes of Automerge take. Their columns are run-length encoded, so 100 bytes can hold millions of objects.
 import { inflateRawSync } from "node:zlib";
 import { type Decoder, createDecoder, hasContent, readUint8Array, readVarUint } from "lib0/decoding";
-import { heapBytesMax } from "./heap.ts";
+import { heap } from "../../heap/heap.ts";
 
 /** With its patch, and the copies that the gateway keeps. */
 const OPERATION_BYTES = 160;
@@ -32,7 +32,7 @@ export function automergeMemory(bytes: Uint8Array): number {
 /** Every step consumes a byte or throws, so the loops end. */
 class AutomergeWalk {
   bytes = 0;
-  #inflatable = Math.floor(heapBytesMax() / VALUE_FACTOR ** 2);
+  #inflatable = Math.floor(heap.bytesMax / VALUE_FACTOR ** 2);
 
   message(from: Decoder): void {
     from.pos++;

@@ -2,11 +2,11 @@ import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../core/limits.ts";
 import { Client } from "../client.ts";
 import { Account } from "./account.ts";
-import { heapBytesMax } from "./heap.ts";
+import { room } from "../../heap/room.ts";
 import { LinkMemory } from "./link-memory.ts";
 
 /** Two fit into an account's part, and three do not. */
-const BYTES = heapBytesMax() / 20;
+const BYTES = room.shareBytes / 2.5;
 const [bob, ann] = [new Account("bob"), new Account("ann")];
 
 function link(peer: string): Client {

@@ -3,10 +3,9 @@ import type { Client, WaitingMessage } from "../client.ts";
 import { reservedBytes } from "../../core/wire/frames.ts";
 import type { PeerId } from "../../transport.ts";
 import type { Account } from "./account.ts";
-import { heapBytesMax } from "./heap.ts";
+import { room } from "../../heap/room.ts";
+import type { Group } from "../../core/directory/group.ts";
 
-/** For what the clients have sent, and again for the states that they download. */
-const LINKS_PART = 1 / 8;
 /** With the longest key, its level, and its entries in the indexes. */
 const SELECTION_BYTES = 1024;
 const PRESENCE_BYTES = 2048;
@@ -15,9 +14,15 @@ const MESSAGE_BYTES = 256;
 const DECODED_FACTOR = 8;
 /** A smaller state fits into the queue of a link. */
 const LARGE_BYTES = 256 * 1024;
+/** A snapshot is stored compressed, and its catalogue row has only that size. */
+const COMPRESSION_MAX = 256;
+
+/** A high estimate for a group that is not loaded. */
+export function encodedBytes({ engine, stateBytes, journalBytes }: Group): number {
+  return engine?.bytes ?? COMPRESSION_MAX * stateBytes + journalBytes;
+}
 
 export class LinkMemory {
-  readonly #bytesMax = LINKS_PART * heapBytesMax();
   readonly #held = new Map<PeerId, { readonly account: Account; readonly bytes: number }>();
   readonly #sums = new WeakMap<Account, number>();
   readonly #downloads = new WeakMap<Account, Map<Client, number>>();
@@ -39,8 +44,8 @@ export class LinkMemory {
     this.#held.set(client.id, { account, bytes });
     this.#sums.set(account, others + bytes);
     // A single link has limits of its own, but these allow millions of presence states.
-    const isAlone = others === 0 && presenceBytes(client) <= this.#bytesMax;
-    return bytes <= former || isAlone || others + bytes <= this.#bytesMax;
+    const isAlone = others === 0 && presenceBytes(client) <= room.shareBytes;
+    return bytes <= former || isAlone || others + bytes <= room.shareBytes;
   }
 
   forget(peer: PeerId): void {
@@ -59,7 +64,7 @@ export class LinkMemory {
       if (isDone || !this.#isLinked(other)) downloads.delete(other);
       else if (other !== client) others += size;
     }
-    if (others > 0 && others + bytes > this.#bytesMax) return false;
+    if (others > 0 && others + bytes > room.shareBytes) return false;
     this.#downloads.set(account, downloads.set(client, Math.max(bytes, downloads.get(client) ?? 0)));
     return true;
   }

@@ -68,7 +68,7 @@ export class WatchHub {
   async watch(group: GroupStatus, watcher: Watcher, after: string | undefined, user?: User): Promise<Watch> {
     const leave = this.#context.watchers.take(user);
     try {
-      if (user !== undefined) await this.#context.budgets?.mayLoad(user, group.id);
+      if (user !== undefined) this.#context.budgets?.opens(user, group.id);
       let watch = await this.#group(group);
       // Its last watcher may have left while this one was on its way.
       while (!watch.add(watcher, after)) watch = await this.#group(group);
@@ -202,7 +202,8 @@ class GroupWatch {
     } catch (error) {
       if (!(error instanceof ReplicationError)) throw error;
       this.#checkDeleted();
-      if (error.code === "LIMIT_EXCEEDED") this.#endWith("error", { code: error.code, detail: error.message });
+      if (error.code === "LIMIT_EXCEEDED" || error.code === "MEMORY_SHORT")
+        this.#endWith("error", { code: error.code, detail: error.message });
     }
     return this.#event;
   }

@@ -150,7 +150,7 @@ async function apply(
   context.userWrites.checkType(user, id, crdt.name);
   return await withDeadline(context, WAIT_MS, async (signal) => {
     const replica = await openFound(context, id, crdt, { signal });
-    try {
+    const update = async () => {
       grant.checkValid();
       checkConditions(headers, isNew && replica.status.events === 0 ? undefined : replica.digest());
       const mutate = () =>
@@ -162,6 +162,9 @@ async function apply(
       const digest = replica.digest();
       await write.catch((error: unknown) => Promise.reject(unacknowledged(error)));
       return { digest, write };
+    };
+    try {
+      return await context.userWrites.withRoom(id, body.length, signal, update);
     } finally {
       replica.close();
     }

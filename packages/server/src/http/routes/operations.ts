@@ -243,11 +243,15 @@ async function perform(
   return await withDeadline(context, (request.timeoutMs ?? WAIT_MS_DEFAULT) + GRACE_MS, async (signal) => {
     const recreate = request.recreate ?? false;
     const replica = await openFound(context, id, type, { signal, recreate });
-    try {
+    const change = (): Promise<Answer> => {
       // Nothing comes between this and the change.
       author.grant.checkValid();
       checkConditions(conditions, isNew && replica.status.events === 0 ? undefined : replica.digest());
-      return await mutate(context, replica, run, request, signal, author);
+      return mutate(context, replica, run, request, signal, author);
+    };
+    try {
+      const bytes = Number(author.reply.request.headers["content-length"] ?? 0);
+      return await context.userWrites.withRoom(id, bytes, signal, change);
     } catch (error) {
       // What was refused is no beginning. Should the storage take no deletion now, the group stays, empty.
       if (wasDeleted && replica.status.events === 0) await context.node.delete(id, { signal }).catch(() => {});

@@ -10,17 +10,17 @@ interface Use {
 }
 
 export class BytePool {
-  readonly bytesMax: number;
+  readonly #bytesMax: () => number;
   readonly #uses = new Map<string, Use>();
 
-  constructor(bytesMax: number) {
-    this.bytesMax = bytesMax;
+  constructor(bytesMax: () => number) {
+    this.#bytesMax = bytesMax;
   }
 
   /** Any amount fits while the user has nothing else. */
   tryTake(user: string, bytes: number): boolean {
     const use = this.#uses.get(user) ?? { bytes: 0, waiting: new Set() };
-    if (use.bytes > 0 && use.bytes + bytes > this.bytesMax) return false;
+    if (use.bytes > 0 && use.bytes + bytes > this.#bytesMax()) return false;
     use.bytes += bytes;
     this.#uses.set(user, use);
     return true;

@@ -68,6 +68,7 @@ const STATUS: { readonly [code: string]: number | undefined } = {
   IO: 503,
   LAYOUT_CONFLICT: 409,
   LIMIT_EXCEEDED: 422,
+  MEMORY_SHORT: 503,
   LOAD_FAILED: 500,
   LOCKED: 409,
   MALFORMED: 422,

@@ -1,23 +1,21 @@
-// Holds the requests of a user to the account's connections, and to a part of the heap.
+// Holds the requests of a user to the account's connections, and to its share of the free heap.
 import type { Socket } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import { ReplicationError, type User } from "@coppice/replication";
 import type { Accounts } from "@coppice/replication/internal";
 import { type GroupId, encodeGroupId, parseGroupId } from "@coppice/storage";
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyInstance, FastifyReply } from "fastify";
 import type { Grant } from "../../auth/grant.ts";
 import { jsonBytes } from "./json-bytes.ts";
 import { BytePool, tooMuchAtOnce } from "./byte-pool.ts";
 import { rateLimited } from "./rate-limited.ts";
 
 /** Parsed JSON takes up to twenty times its length, and is copied into the state. */
-const BODIES_PART = 1 / 256;
-const RESPONSES_PART = 1 / 16;
-const DOCUMENTS_PART = 1 / 8;
+const BODY_FACTOR = 64;
+/** A response exists as a value, as text and as bytes. */
+const RESPONSE_FACTOR = 4;
 /** Smaller bodies and results never wait behind large ones. */
 const SMALL_BYTES = 512;
 const WAIT_MS = 30_000;
-const LOOK_MS = 2;
 const RETRY_MS = 5000;
 
 export class UserBudgets {
@@ -26,16 +24,14 @@ export class UserBudgets {
   readonly #responses: BytePool;
   /** For the documents that the connections of automerge-repo have asked for, whether they exist or not. */
   readonly documents: BytePool;
-  /** The last request of each user that waits to load a group. */
-  readonly #loads = new Map<string, Promise<void>>();
   readonly #open = new WeakMap<Socket, Set<() => void>>();
 
   /** Add it after the guard. */
   constructor(app: FastifyInstance, accounts: Accounts, bodyBytesMax: number) {
     this.#accounts = accounts;
-    this.#bodies = new BytePool(BODIES_PART * accounts.heapBytesMax);
-    this.#responses = new BytePool(Math.floor(RESPONSES_PART * accounts.heapBytesMax));
-    this.documents = new BytePool(DOCUMENTS_PART * accounts.heapBytesMax);
+    this.#bodies = new BytePool(() => accounts.room.shareBytes / BODY_FACTOR);
+    this.#responses = new BytePool(() => accounts.room.shareBytes / RESPONSE_FACTOR);
+    this.documents = new BytePool(() => accounts.room.shareBytes);
     app.addHook("onRequest", (request, reply, done) => {
       const user = (request.grant as Grant | undefined)?.user;
       if (user === undefined) return done();
@@ -63,8 +59,9 @@ export class UserBudgets {
       await this.#bodies.take(user.id, bytes, WAIT_MS);
       this.#atEnd(reply, () => this.#bodies.give(user.id, bytes));
     }
-    const group = loadedBy(reply.request);
-    if (group !== undefined) await this.mayLoad(user, group);
+    const group = (reply.request.params as { readonly id?: string }).id;
+    // The guard has checked the id.
+    if (group !== undefined && reply.request.method === "GET") this.opens(user, parseGroupId(group));
   }
 
   /** Charges the time of the running callback. */
@@ -72,23 +69,9 @@ export class UserBudgets {
     if (user !== undefined) this.#accounts.work(user);
   }
 
-  /** Waits until there is memory to load a group. Only the oldest request of a user asks. Rejects with `RATE_LIMITED`. */
-  async mayLoad(user: User, group: GroupId): Promise<void> {
-    const may = (): boolean => this.#accounts.mayLoad(user, encodeGroupId(group));
-    if (may()) return;
-    const [former, endAt] = [this.#loads.get(user.id), performance.now() + WAIT_MS];
-    const wait = async (): Promise<void> => {
-      await former?.catch(() => {});
-      while (!may()) {
-        if (performance.now() > endAt)
-          throw rateLimited("this account has too much data in the server's memory", RETRY_MS);
-        await sleep(LOOK_MS);
-      }
-    };
-    const waiting = wait();
-    this.#loads.set(user.id, waiting);
-    await waiting.finally(() => this.#loads.get(user.id) === waiting && this.#loads.delete(user.id));
-    this.#accounts.work(user);
+  /** Counts a group as the user's while it stays open. */
+  opens(user: User, group: GroupId): void {
+    this.#accounts.memory.opens(this.#accounts.ledger.of(user.id), encodeGroupId(group));
   }
 
   /**
@@ -110,13 +93,19 @@ export class UserBudgets {
     };
   }
 
-  /** Throws `LIMIT_EXCEEDED` for a response that could exhaust the heap. */
+  /** Throws `LIMIT_EXCEEDED` for a response that can never fit into the heap, and `MEMORY_SHORT` if it does not fit now. */
   checkSize(bytes: number): void {
-    const { bytesMax } = this.#responses;
+    const { room } = this.#accounts;
+    const bytesMax = Math.floor(room.atOnceBytesMax / RESPONSE_FACTOR);
     if (bytes > bytesMax)
       throw new ReplicationError(
         "LIMIT_EXCEEDED",
         `the response would exceed ${bytesMax} bytes; ask for less at a time`,
+      );
+    if (!room.fits(RESPONSE_FACTOR * bytes))
+      throw new ReplicationError(
+        "MEMORY_SHORT",
+        "the server has no memory for this response; try again, or ask for less",
       );
   }
 
@@ -143,10 +132,4 @@ export class UserBudgets {
     this.#open.set(socket, open.add(end));
     raw.once("close", end);
   }
-}
-
-/** The guard has checked the id. A deletion must remain possible. */
-function loadedBy({ method, params }: FastifyRequest): GroupId | undefined {
-  const { id } = params as { readonly id?: string };
-  return id === undefined || method === "DELETE" ? undefined : parseGroupId(id);
 }
