@@ -86,4 +86,4 @@ export { type UndoManager, createUndoManager } from "./replica/undo-manager.ts";
 export { type ShareLink, parseShareLink } from "./access/share-link.ts";
 export type { NewShare, Share, ShareOptions } from "./access/shares.ts";
 export type { ListGroupsOptions, ListedGroup } from "./member/stored-groups.ts";
-export type { Feed, FeedChange, FeedStatus, FeedUser, FeedVersion } from "./node/feed.ts";
+export type { Feed, FeedChange, FeedStatus, FeedSweep, FeedUser, FeedVersion } from "./node/feed.ts";

@@ -6,7 +6,7 @@ const COLUMNS = ["Pending", "Failing", "Lag", "Delivered"];
 /** The children of the card with the change feeds. */
 export function feedList({ feeds }) {
   const rows = feeds.map(({ name, isActive, pending, failing, lagMs, delivered }) => {
-    const backlog = isActive ? [count(pending), count(failing), `${(lagMs / 1000).toFixed(1)} s`] : ["–", "–", "–"];
+    const backlog = [count(pending), count(failing), `${(lagMs / 1000).toFixed(1)} s`];
     return h(
       "tr",
       {},

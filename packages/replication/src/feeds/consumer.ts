@@ -1,36 +1,41 @@
 // Competes for the claim of one feed, and delivers while it has it.
-import { decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
-import { abortable, backoffMs, withTimeout } from "@coppice/storage/basics";
+import { decodeGroupKey, formatGroupId } from "@coppice/storage";
 import { Bucket } from "../core/peers/peer-meter.ts";
 import { ReplicationError, closed } from "../error.ts";
-import type { FeedStatus, FeedVersion } from "../node/feed.ts";
+import type { FeedStatus } from "../node/feed.ts";
+import { Caller, type CallerEnvironment } from "./caller.ts";
 import type { FeedEnvironment } from "./capture.ts";
 import { Delivery } from "./delivery.ts";
-import { Ledger, type Reserve, writeAll } from "./ledger.ts";
-import { USERS, doubtOf, newTag, restartOf } from "./records.ts";
+import { Ledger, type Reserve, type Unstored, writeAll } from "./ledger.ts";
+import { type FeedState, STATE, USERS, doubtOf, newTag, restartOf } from "./records.ts";
+import { reasonOf } from "./sink-failure.ts";
 import { LEASE_MS } from "./source.ts";
+import { type BacklogStatus, Standby } from "./standby.ts";
 
 const TICK_MS = 1000;
 /** Doubts of other servers are rare, and the list may be long. */
 const DOUBTS_PER_MS = 1;
 const NOTICES_BURST = 5;
-const PRUNE_RETRY_MS_MAX = 30_000;
+/** A server that was out of contact for longer may have missed a whole era. */
+const RESTART_MS_MAX = 120_000;
 
 /** The time for which this node has the claim. */
 interface Term {
   readonly ledger: Ledger;
   readonly delivery: Delivery;
+  readonly caller: Caller;
   readonly end: AbortController;
   readonly reserve: Reserve | undefined;
+  /** The highest position before this term. */
+  floor?: number;
   claimedAt: number;
   doubtsReadAt: number;
   needsScan: boolean;
   /** When the first scan ended. */
   scannedAt: number | undefined;
   isBusy: boolean;
-  /** When `prune` may be called next, and how often it has failed. */
-  pruneAt: number;
-  pruneFailures: number;
+  /** When the backlog that it has inherited began to wait. */
+  readonly since: number;
 }
 
 export class Consumer {
@@ -38,11 +43,16 @@ export class Consumer {
   readonly #notices = new Bucket(1 / 10_000, NOTICES_BURST);
   /** Doubts that are not stored yet. */
   readonly #doubts = new Set<string>();
+  readonly #standby: Standby | undefined;
   #owner = newTag();
   #term: Term | undefined;
   /** Whether the storage had none of the feed's groups before this node could write or replicate. */
   #wasEmpty = Promise.resolve(false);
   #generation = 0;
+  /** The era of that generation, and when this server last reached the storage in it. */
+  #contact: { readonly era: string | undefined; readonly at: number } | undefined;
+  #formerEra: string | undefined;
+  #unstored: Unstored | undefined;
   #position = 0;
   #timer: ReturnType<typeof setInterval> | undefined;
   #isTicking = false;
@@ -57,6 +67,8 @@ export class Consumer {
 
   constructor(environment: FeedEnvironment) {
     this.#environment = environment;
+    const { name, source } = environment;
+    this.#standby = source.board && new Standby(name, source.board);
   }
 
   start(): void {
@@ -92,24 +104,33 @@ export class Consumer {
   }
 
   status(): FeedStatus {
-    const now = performance.now();
-    const all = this.#term?.delivery.backlog.all;
-    let [oldest, failing] = [now, 0];
-    for (const { since, failures } of all?.values() ?? []) {
-      oldest = Math.min(oldest, since);
-      if (failures > 0) failing++;
-    }
-    const [error, term] = [this.#error, this.#term];
-    const isStuck =
-      term !== undefined && (!term.ledger.isComplete || term.scannedAt === undefined || term.pruneFailures > 0);
     return {
       name: this.#environment.name,
-      isActive: term?.scannedAt !== undefined && !this.#isEnding(),
-      pending: all?.size ?? 0,
-      failing,
-      lagMs: Math.round(now - oldest),
+      isActive: this.#term?.scannedAt !== undefined && !this.#isEnding(),
       delivered: this.#delivered,
       failures: this.#failures,
+      ...this.#backlog(),
+    };
+  }
+
+  #backlog(): BacklogStatus {
+    const [now, error, term] = [performance.now(), this.#error, this.#term];
+    const all = term?.delivery.backlog.all;
+    let [oldest, failing, refusedRows] = [now, 0, 0];
+    for (const { since, isFailing, rest } of all?.values() ?? []) {
+      oldest = Math.min(oldest, since);
+      if (isFailing) failing++;
+      refusedRows += rest?.refused.length ?? 0;
+    }
+    const isStuck =
+      term !== undefined &&
+      (!term.ledger.isComplete || term.scannedAt === undefined || term.delivery.pruner.failures > 0);
+    return {
+      pending: all?.size ?? 0,
+      failing,
+      refusedRows,
+      lagMs: Math.round(now - oldest),
+      ...(term?.scannedAt === undefined && this.#standby?.status()),
       ...(error && (failing > 0 || isStuck || now - error.at < 2 * TICK_MS) && { error: error.message }),
     };
   }
@@ -119,7 +140,9 @@ export class Consumer {
     this.#isTicking = true;
     try {
       await this.#claim();
-      if (this.#term?.isBusy === false) void this.#maintain(this.#term);
+      const term = this.#term;
+      if (term?.isBusy === false) void this.#maintain(term);
+      if (term?.scannedAt !== undefined) await this.#report(term);
     } catch (error) {
       this.#failed(error);
     } finally {
@@ -132,22 +155,46 @@ export class Consumer {
     const { generation } = source;
     if (this.#generation !== generation) {
       await this.#resign();
-      // The stored era does not always tell: a backup may be older than the feed, and a machine's snapshot keeps the era.
-      await source.write([restartOf(name, sink.home)]);
+      await this.#enterEra(generation);
       this.#generation = generation;
     }
     // The next term starts over, when no call of this one can be acknowledged any more.
     if (this.#isEnding()) await this.#resign();
     await this.#storeDoubts();
+    const mayClaim = this.#term !== undefined || this.#standby === undefined || (await this.#standby.watch());
     const [startedAt, owner] = [performance.now(), this.#owner];
-    if (this.#isStopped) return;
+    if (this.#isStopped || !mayClaim) return;
     const isClaimed = await source.claim(name, owner, sink.selection);
     if (this.#isStopped) return await source.release(name, owner);
     if (this.#generation !== source.generation) return;
+    if (isClaimed || this.#term === undefined) this.#contact = { era: source.eraOf(sink), at: startedAt };
     // After an expiry, another server may have had a whole term in between.
     if (!isClaimed || (this.#term !== undefined && !this.#isClaimed(this.#term))) return await this.#resign();
     this.#term ??= this.#begin();
     this.#term.claimedAt = startedAt;
+  }
+
+  /** Requests a start-over, unless the records are those of the era from which this server has seen a clean restart. */
+  async #enterEra(generation: number): Promise<void> {
+    const { name, source, sink } = this.#environment;
+    const states = await source.list<FeedState>(name, STATE);
+    const [era, { era: former, at = 0 } = {}] = [source.eraOf(sink), this.#contact];
+    const isRestart =
+      generation === this.#generation + 1 &&
+      source.isCleanRestart?.(former, era) === true &&
+      states.some(({ body }) => (body.era === era ? body.formerEra : body.era) === former);
+    this.#formerEra = isRestart && performance.now() - at < RESTART_MS_MAX ? former : undefined;
+    // The stored era does not always tell: a backup may be older than the feed, and a machine's snapshot keeps the era.
+    if (!isRestart) await source.write([restartOf(name, sink.home)]);
+    this.#contact = { era, at: performance.now() };
+  }
+
+  async #report({ caller }: Term): Promise<void> {
+    if ((await this.#standby?.report(this.#backlog(), caller.failingSince)) !== true) return;
+    const { name, driver } = this.#environment;
+    const message = `this server hands the feed ${name} over to another, because all its calls to the sink fail`;
+    driver.options.logger.warn({ event: "feed-handed-over", feed: name }, message);
+    await this.#resign();
   }
 
   #isEnding(): boolean {
@@ -176,19 +223,24 @@ export class Consumer {
   #begin(): Term {
     const { name, source, sink } = this.#environment;
     const [end, { generation }] = [new AbortController(), source];
-    const reserve = sink.reserve && ((position: number): Promise<number> => this.#reserve(position, end.signal));
-    const ledger = new Ledger(name, sink, source, this.#owner, reserve);
-    const delivery = new Delivery({
+    const environment: CallerEnvironment = {
       ...this.#environment,
-      ledger,
       ended: end.signal,
       isClaimed: () => generation === source.generation && this.#isClaimed(term),
-      succeeded: (changes) => void (this.#delivered += changes),
       failed: (error, key) => generation === source.generation && this.#failed(error, key),
       doubt: (keys) => keys.forEach((key) => this.#doubts.add(key)),
-    });
+    };
+    const caller = new Caller(environment);
+    const reserve = sink.reserve && ((position: number): Promise<number> => caller.reserve(position));
+    const ledger = new Ledger(name, sink, source, this.#owner, reserve);
+    const succeeded = (changes: number): void => {
+      this.#delivered += changes;
+      this.#standby?.succeeded();
+    };
+    const delivery = new Delivery({ ...environment, ledger, caller, succeeded });
     const progress = { claimedAt: 0, doubtsReadAt: 0, needsScan: true, scannedAt: undefined, isBusy: false };
-    const term: Term = { ledger, delivery, end, reserve, ...progress, pruneAt: 0, pruneFailures: 0 };
+    const since = performance.now() - (this.#standby?.status().lagMs ?? 0);
+    const term: Term = { ledger, delivery, caller, end, reserve, since, ...progress };
     return term;
   }
 
@@ -200,6 +252,7 @@ export class Consumer {
     term.end.abort(this.#isStopped ? closed() : new Error("this server no longer delivers the feed"));
     // Otherwise the last deliveries are repeated.
     await term.ledger.flush().catch(() => {});
+    if (term.ledger.isComplete) this.#unstored = term.ledger.unstored;
     const { name, source } = this.#environment;
     // Otherwise the claim expires.
     await source.release(name, owner).catch(() => {});
@@ -214,9 +267,9 @@ export class Consumer {
       await delivery.fold();
       if (!ledger.isComplete) await this.#load(term);
       if (term.needsScan) await this.#scan(term);
-      void this.#prune(term);
+      if (term.scannedAt !== undefined) void delivery.pruner.run(term.scannedAt);
       if (performance.now() - term.doubtsReadAt < ledger.doubts.size / DOUBTS_PER_MS) return;
-      for (const key of await ledger.readDoubts()) delivery.add(key);
+      for (const key of await ledger.readDoubts()) delivery.add(key, true);
       term.doubtsReadAt = performance.now();
     } catch (error) {
       if (!term.end.signal.aborted) this.#failed(error);
@@ -226,19 +279,27 @@ export class Consumer {
   }
 
   async #load(term: Term): Promise<void> {
-    const { ledger, delivery, end, reserve } = term;
+    const { ledger, delivery, caller, end, reserve } = term;
     const { name, source, driver, sink } = this.#environment;
-    for (const { key } of await source.list(name, USERS)) delivery.add(key);
-    let floor: number, held: FeedVersion[] | undefined;
+    for (const { key } of await source.list(name, USERS)) delivery.add(key, true, term.since);
+    let isRestored: boolean;
     try {
-      floor = Math.max(this.#position, (await reserve?.(0)) ?? 0);
-      held = await this.#versions(end.signal);
+      // Asked once, so that a sink that takes one request at a time gets to the reservation.
+      term.floor ??= Math.max(this.#position, (await reserve?.(0)) ?? 0);
+      const [held, wasEmpty] = [await caller.versions(), await this.#wasEmpty];
+      isRestored = await ledger.load({
+        floor: term.floor,
+        held,
+        wasEmpty,
+        formerEra: this.#formerEra,
+        unstored: this.#unstored,
+      });
     } catch (error) {
       // The status shows the backlog while the sink is down.
       if (term.needsScan && !end.signal.aborted) await ledger.readDelivered().then(() => this.#scan(term));
       throw error;
     }
-    const isRestored = await ledger.load(floor, held, await this.#wasEmpty);
+    caller.failingSince = undefined;
     [term.needsScan, term.scannedAt] = [true, undefined];
     end.signal.throwIfAborted();
     if (isRestored) {
@@ -249,83 +310,39 @@ export class Consumer {
       const message = `the feed ${name} sends every group again, because its storage may have been restored${rest}`;
       driver.options.logger.warn({ event: "feed-starts-over", feed: name }, message);
     }
-    for (const key of ledger.doubts.keys()) delivery.add(key);
     delivery.wake();
-  }
-
-  #ask<Answer>(
-    option: string,
-    limitMs: number,
-    ended: AbortSignal,
-    call: (signal: AbortSignal) => Answer | Promise<Answer>,
-  ): Promise<Answer> {
-    const late = (): Error =>
-      new Error(`${option} gave no answer within ${this.#environment.sink.timeoutMs} ms (timeoutMs)`);
-    return withTimeout(limitMs, late, [ended], (signal) => abortable(Promise.resolve(call(signal)), signal));
-  }
-
-  async #reserve(position: number, ended: AbortSignal): Promise<number> {
-    const { reserve, timeoutMs } = this.#environment.sink;
-    const highest = await this.#ask("reserve", timeoutMs, ended, (signal) => reserve?.(position, signal));
-    if (typeof highest === "number" && Number.isSafeInteger(highest) && highest >= position) return highest;
-    const answer = typeof highest === "number" ? highest : `a value of type ${typeof highest}`;
-    throw new TypeError(
-      `reserve must return the sink's highest position, a safe integer of at least ${position}, not ${answer}`,
-    );
-  }
-
-  async #versions(ended: AbortSignal): Promise<FeedVersion[] | undefined> {
-    const { versions, timeoutMs, selection } = this.#environment.sink;
-    if (versions === undefined) return undefined;
-    const held = [...(await this.#ask("versions", timeoutMs, ended, versions))];
-    if (held.some(({ version, position }) => typeof version !== "string" || !Number.isSafeInteger(position)))
-      throw new TypeError(
-        "versions must return { group, version, position } as they were delivered; position is a number",
-      );
-    return held.filter(({ group }) => encodeGroupId(group).startsWith(selection));
   }
 
   async #scan(term: Term): Promise<void> {
     const { source, sink } = this.#environment;
     const { ledger, delivery } = term;
     const vanished = new Set(ledger.delivered.keys());
+    const isFirst = term.scannedAt === undefined;
+    const add = (key: string): void => {
+      if (isFirst) delivery.add(key, true, term.since);
+      else delivery.add(key, delivery.backlog.all.has(key));
+    };
     term.needsScan = false;
     try {
       await source.scan(sink.selection, ledger.delivered, (key, isSame) => {
         vanished.delete(key);
-        if (!isSame) delivery.add(key);
+        if (!isSame) add(key);
       });
     } catch (error) {
       term.needsScan = true;
       throw error;
     }
-    for (const key of vanished) delivery.add(key);
+    for (const key of vanished) add(key);
+    // These come last, because the sink probably has them.
+    if (isFirst) for (const key of ledger.doubts.keys()) add(key);
     term.scannedAt ??= performance.now();
-  }
-
-  /** Waits for every group that the first scan has found, so that the sink never lacks one that exists. */
-  async #prune(term: Term): Promise<void> {
-    const { ledger, delivery, end, scannedAt } = term;
-    const { staleBelow } = ledger;
-    if (staleBelow === undefined || scannedAt === undefined || performance.now() < term.pruneAt) return;
-    for (const { since } of delivery.backlog.all.values()) if (since <= scannedAt) return;
-    const { prune, callMs } = this.#environment.sink;
-    term.pruneAt = Infinity;
-    try {
-      await this.#ask("prune", callMs, end.signal, (signal) => prune?.(staleBelow, signal));
-      await ledger.pruned();
-      term.pruneFailures = 0;
-    } catch (error) {
-      term.pruneAt = performance.now() + backoffMs(term.pruneFailures++, TICK_MS, PRUNE_RETRY_MS_MAX);
-      if (!end.signal.aborted) this.#failed(error);
-    }
   }
 
   #failed(error: unknown, key?: string): void {
     if (this.#isStopped) return;
     const { name, driver } = this.#environment;
     const group = key === undefined ? undefined : decodeGroupKey(key);
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = reasonOf(error);
     // The handler has opened a group that was just deleted. The next call delivers that deletion.
     const isOvertaken =
       error instanceof ReplicationError && error.code === "GROUP_DELETED" && reason !== this.#overtaken;

@@ -1,30 +1,36 @@
 // Delivers the backlog of a feed for as long as this node has its claim.
-import { abortable, withTimeout } from "@coppice/storage/basics";
+import { abortable } from "@coppice/storage/basics";
+import type { FeedUser } from "../node/feed.ts";
 import { Backlog, type Pending } from "./backlog.ts";
-import { type Captured, type FeedEnvironment, capture } from "./capture.ts";
+import { BatchReader, type Reading } from "./batch-reader.ts";
+import type { Caller, CallerEnvironment } from "./caller.ts";
+import type { Captured } from "./capture.ts";
 import { Lanes } from "./lanes.ts";
 import type { Ledger } from "./ledger.ts";
-import { DELIVERED, type FeedRecord, type UserNote, doubtOf, foldNotes, removal } from "./records.ts";
+import { Pruner } from "./pruner.ts";
+import { DELIVERED, type FeedRecord, type Rest, type UserNote, doubtOf, foldNotes, removal } from "./records.ts";
 import type { UserRecord } from "./source.ts";
+import { Transfer, stampOf } from "./transfer.ts";
 import { UserNotes, isFolded } from "./user-notes.ts";
 import { ABSENT, versionOf } from "./versions.ts";
 
 const FOLD_AFTER_MS = 500;
 const FOLDED_GROUPS = 100;
+/** A rest whose keys are longer than this in all is kept only in memory. */
+const STORED_KEYS_LENGTH_MAX = 100_000;
 
-export interface DeliveryEnvironment extends FeedEnvironment {
+export interface DeliveryEnvironment extends CallerEnvironment {
   readonly ledger: Ledger;
-  readonly ended: AbortSignal;
-  /** Whether the claim cannot have expired. */
-  isClaimed(): boolean;
+  readonly caller: Caller;
   succeeded(changes: number): void;
-  failed(error: unknown, key?: string): void;
-  /** The sink may hold anything of these groups. */
-  doubt(keys: readonly string[]): void;
 }
+
+type Users = ReadonlyMap<Pending, readonly FeedUser[]>;
 
 export class Delivery {
   readonly backlog: Backlog = new Backlog();
+  readonly pruner: Pruner;
+  readonly #reader: BatchReader;
   readonly #environment: DeliveryEnvironment;
   readonly #notes: UserNotes;
   readonly #lanes: Lanes;
@@ -32,6 +38,8 @@ export class Delivery {
   constructor(environment: DeliveryEnvironment) {
     this.#environment = environment;
     const { name, source, ledger, sink, ended } = environment;
+    this.pruner = new Pruner(environment, this.backlog);
+    this.#reader = new BatchReader(environment, this.backlog);
     this.#notes = new UserNotes(name, ledger);
     this.#lanes = new Lanes({
       backlog: this.backlog,
@@ -42,9 +50,9 @@ export class Delivery {
     });
   }
 
-  add(key: string): void {
+  add(key: string, isResend = false, since?: number): void {
     if (!key.startsWith(this.#environment.sink.selection)) return;
-    this.backlog.add(key);
+    this.backlog.add(key, isResend, since);
     this.wake();
   }
 
@@ -64,27 +72,33 @@ export class Delivery {
   }
 
   async #attempt(batch: readonly Pending[]): Promise<boolean> {
-    const environment = this.#environment;
-    const read = new Map<Pending, Captured>();
-    await Promise.all(
-      batch.map(async (pending) => {
-        try {
-          const captured = await capture(environment, environment.ledger, pending.key, environment.ended);
-          if (captured === undefined) this.backlog.done(pending);
-          else read.set(pending, captured);
-        } catch (error) {
-          this.#fail([pending], error, true);
-        }
-      }),
-    );
-    if (read.size === 0) return false;
-    const isAlone = read.size === 1;
+    const reading = await this.#reader.read(batch);
+    const { read, errors } = reading;
+    const hasSucceeded = read.size > 0 ? await this.#deliver(batch, reading) : errors.size === 0;
+    this.#reader.release(reading);
+    for (const [pending, error] of errors) {
+      await this.pruner.protect(pending, error);
+      this.#fail([pending], error, true);
+    }
+    return hasSucceeded;
+  }
+
+  /** A group leaves `read` when it returns to the backlog, or when another call takes it over. */
+  async #deliver(batch: readonly Pending[], reading: Reading): Promise<boolean> {
+    const { read } = reading;
+    let only = read.size === 1 ? [...read][0] : undefined;
     try {
-      await this.#deliver(batch, read);
-      for (const pending of read.keys()) this.backlog.done(pending);
+      const users = await this.#takeUsers(reading);
+      only = read.size === 1 ? [...read][0] : undefined;
+      if (only !== undefined && users.size > 0) await this.#sendAlone(...only, users.get(only[0]) ?? []);
+      else await this.#sendTogether(batch, read, users);
       return true;
     } catch (error) {
-      this.#fail([...read.keys()], error, isAlone);
+      if (only !== undefined) {
+        only[0].isSafe ||= only[1].change.isDeletion;
+        await this.pruner.protect(only[0]);
+      }
+      this.#fail([...read.keys()], error, only !== undefined);
       return false;
     } finally {
       this.#notes.release(Array.from(read.keys(), ({ key }) => key));
@@ -92,44 +106,77 @@ export class Delivery {
   }
 
   #fail(groups: readonly Pending[], error: unknown, wasAlone: boolean): void {
-    for (const pending of groups) this.backlog.fail(pending, wasAlone);
-    if (!this.#environment.ended.aborted) this.#environment.failed(error, wasAlone ? groups[0]?.key : undefined);
+    const { caller, ended } = this.#environment;
+    for (const pending of groups) {
+      pending.successes = [pending.successes?.[0] ?? caller.successes, caller.successes];
+      this.backlog.fail(pending, wasAlone);
+    }
+    if (!ended.aborted) this.#environment.failed(error, wasAlone ? groups[0]?.key : undefined);
   }
 
-  /** Removes from `read` the groups that other calls have taken over. */
-  async #deliver(batch: readonly Pending[], read: Map<Pending, Captured>): Promise<void> {
-    const { name: feed, ledger, source, driver } = this.#environment;
+  /** Waits until all that was read is durable. Returns the users of each group that needs a call. */
+  async #takeUsers({ read, room }: Reading): Promise<Users> {
     await this.#prepare([...read.values()]);
-    const groups = Array.from(read.keys(), ({ key }) => key);
-    await this.#committed(groups);
-    await source.sync();
+    await this.#committed(Array.from(read.keys(), ({ key }) => key));
+    await this.#environment.source.sync();
     const notes = await this.#notes.take([...read.keys()], (pending, all) => {
       const captured = read.get(pending);
       return captured?.holds() === true ? this.#dueNotes(pending, captured, all) : [];
     });
-    const sent = new Map<Captured, unknown>();
-    const [records, noted] = [[] as FeedRecord[], [] as string[]];
-    for (const [pending, captured] of read) {
-      const { key, head, isNews, change } = captured;
-      if (!captured.holds()) {
-        // It keeps its age, so that `prune` still waits for it.
-        pending.changedAt = pending.since;
-        this.backlog.add(key);
+    const all = new Map<Pending, FeedUser[]>();
+    for (const [pending, { key, rows, isNews, holds, bytes }] of read) {
+      const due = foldNotes((notes.get(key) ?? []).flatMap(({ body }) => body));
+      const users = due.map(({ id, keys, isDeletion }) => ({ id, keys, isDeletion }));
+      const userBytes = users.reduce((sum, user) => sum + rows.bytesOfUser(user), 0);
+      if (holds() && (userBytes <= room || read.size === 1)) {
+        room -= userBytes;
+        if (isNews || users.length > 0) all.set(pending, users);
         continue;
       }
-      const due = notes.get(key) ?? [];
-      if (due.length > 0) noted.push(key);
-      const users = foldNotes(due.flatMap(({ body }) => body)).map(({ id, keys, isDeletion }) => ({
-        id,
-        keys,
-        isDeletion,
-      }));
-      if (isNews || users.length > 0) sent.set(captured, captured.complete(users));
-      const body = change.version === ABSENT ? undefined : { version: change.version, head };
-      if (isNews || body?.head !== ledger.delivered.get(key)?.head)
-        records.push({ feed, kind: DELIVERED, key, tag: "", body });
-      for (const record of captured.doubts) records.push(removal(record));
+      room += bytes;
+      read.delete(pending);
+      this.#notes.release([key]);
+      if (holds()) pending.isAlone = pending === pending.batch?.[0];
+      else pending.retryAt = performance.now() + this.#environment.source.batchMs;
+      this.backlog.putBack(pending, true);
     }
+    return all;
+  }
+
+  async #sendAlone(pending: Pending, captured: Captured, users: readonly FeedUser[]): Promise<void> {
+    const { key, holds } = captured;
+    const advance = (rest: Rest): Promise<void> => this.#advance(pending, captured, rest);
+    const transfer = new Transfer({ ...this.#environment, advance }, pending, captured, users);
+    let outcome;
+    try {
+      outcome = await transfer.run();
+      await this.#committed([key]);
+    } finally {
+      if (!holds()) await this.#doubt([key]);
+    }
+    if (outcome === "complete") return await this.#complete(new Map([[pending, captured]]), 1);
+    if (outcome !== "interrupted") await this.#notes.acknowledge([], [key]);
+    if (transfer.refusal !== undefined) this.#environment.failed(transfer.refusal, key);
+    if (outcome === "refused") this.backlog.keepRefused(pending, transfer.refusal !== undefined);
+    // The replacement itself has failed, although no row does.
+    else if (outcome === "unswept" && captured.change.keys === undefined) this.backlog.fail(pending, true);
+    else this.backlog.putBack(pending, false);
+  }
+
+  async #advance(pending: Pending, { key, doubts, holds, isSealed }: Captured, rest: Rest): Promise<void> {
+    const { name: feed, ledger } = this.#environment;
+    await this.#committed([key]);
+    if (!holds()) throw new Error("it was rolled back while it was sent");
+    // The keys of an encrypted group must not be stored in the clear.
+    const length = [...rest.keys, ...rest.refused].reduce((sum, each) => sum + each.length, 0);
+    const body = { version: "", head: -1, rest: isSealed || length > STORED_KEYS_LENGTH_MAX ? undefined : rest };
+    pending.rest = rest;
+    await ledger.acknowledge([{ feed, kind: DELIVERED, key, tag: "", body }, ...doubts.splice(0).map(removal)]);
+  }
+
+  async #sendTogether(batch: readonly Pending[], read: Map<Pending, Captured>, users: Users): Promise<void> {
+    const { driver, sink } = this.#environment;
+    const sent = [...read].filter(([pending]) => users.has(pending));
     const overtaken = new Set<string>();
     const reclaim = (): void => {
       for (const pending of read.keys())
@@ -137,21 +184,49 @@ export class Delivery {
     };
     let isAnswered = false;
     try {
-      if (sent.size > 0) await this.#lanes.watch([...read.keys()], this.#call(sent)).finally(reclaim);
+      // A request that overtook another would repeat its changes under a new id.
+      if (sent.length > 0 && sink.isWebhook) await this.#call(sent, users);
+      else if (sent.length > 0) await this.#lanes.watch([...read.keys()], this.#call(sent, users)).finally(reclaim);
       isAnswered = true;
       // The handler may have read later writes from the node. They are stored before the acknowledgement, or were rolled back.
-      await this.#committed(groups);
+      await this.#committed(sent.map(([{ key }]) => key));
     } finally {
       // This call may have overwritten the work of one that overtook it, unless both have written the same.
       const isSpoilt = ({ key, change, holds }: Captured): boolean =>
         !holds() || (overtaken.has(key) && !(isAnswered && versionOf(driver.core.groups.get(key)) === change.version));
-      await this.#doubt([...sent.keys()].filter(isSpoilt).map(({ key }) => key));
+      await this.#doubt(sent.filter(([, captured]) => isSpoilt(captured)).map(([{ key }]) => key));
+    }
+    await this.#complete(read, sent.length);
+  }
+
+  async #call(sent: readonly (readonly [Pending, Captured])[], users: Users): Promise<void> {
+    const { sink, ledger, caller } = this.#environment;
+    const origin = { tag: "", at: 0 };
+    const changes = sent.map(([pending, captured]) => {
+      const { position, tag, at } = stampOf(sink, ledger, pending, captured);
+      [origin.tag, origin.at] = [origin.tag + tag, Math.max(origin.at, at)];
+      return captured.rows.write({ ...captured.change, position, users: users.get(pending) ?? [] }, captured.rows.keys);
+    });
+    await ledger.reserve();
+    const groups = sent.map(([pending]) => pending);
+    await caller.deliver({ groups, changes, origin, isRepeatable: true, isSuspect: false, isEmpty: false });
+  }
+
+  async #complete(read: ReadonlyMap<Pending, Captured>, changes: number): Promise<void> {
+    const { name: feed, ledger } = this.#environment;
+    const records: FeedRecord[] = [];
+    for (const { key, head, isNews, change, doubts } of read.values()) {
+      const body = change.version === ABSENT ? undefined : { version: change.version, head };
+      if (isNews || body?.head !== ledger.delivered.get(key)?.head)
+        records.push({ feed, kind: DELIVERED, key, tag: "", body });
+      for (const record of doubts) records.push(removal(record));
     }
     await this.#notes.acknowledge(
-      records.filter(({ key }) => !overtaken.has(key)),
-      noted.filter((key) => !overtaken.has(key)),
+      records,
+      Array.from(read.keys(), ({ key }) => key),
     );
-    this.#environment.succeeded(sent.size);
+    if (changes > 0) this.#environment.succeeded(changes);
+    for (const pending of read.keys()) this.backlog.done(pending);
   }
 
   async #doubt(keys: readonly string[]): Promise<void> {
@@ -190,7 +265,6 @@ export class Delivery {
     );
     for (const { key, doubts } of whole) if (ledger.delivered.has(key)) doubts.push(doubtOf(name, key));
     await ledger.write(whole.flatMap(({ doubts }) => doubts));
-    await ledger.reserve();
   }
 
   /** The note of a write after the capture waits for the next change, but only once: the write may have been lost. */
@@ -205,23 +279,5 @@ export class Delivery {
     pending.postponed = later;
     if (later.size > 0) this.backlog.add(pending.key);
     return notes.filter(({ tag }) => !later.has(tag));
-  }
-
-  async #call(sent: ReadonlyMap<Captured, unknown>): Promise<void> {
-    const environment = this.#environment;
-    const { sink, node, ended } = environment;
-    ended.throwIfAborted();
-    if (!environment.isClaimed()) throw new Error("this server could not renew its claim in time");
-    const keys = Array.from(sent.keys(), ({ key }) => key);
-    const late = (): Error => new Error(`no answer within ${sink.timeoutMs} ms (timeoutMs)`);
-    await withTimeout(sink.callMs, late, [ended], (signal) => {
-      const calling = (async (): Promise<unknown> => await sink.deliver([...sent.values()], node, signal))();
-      const settled = (error?: unknown): void => {
-        // A call that was given up may have overwritten the work of a later one.
-        if (signal.aborted ? error !== signal.reason : !environment.isClaimed()) environment.doubt(keys);
-      };
-      calling.then(() => settled(), settled);
-      return abortable(calling, signal);
-    });
   }
 }

@@ -5,9 +5,9 @@ import type { FleetServer } from "../fleet/fleet-server.ts";
 import type { Driver } from "../node/driver.ts";
 import type { Authors } from "./authors.ts";
 import { type FeedRecord, type RecordKind, USERS, decodeBody } from "./records.ts";
-import { type FeedSource, LEASE_MS, type SourceEvents, type UserRecord } from "./source.ts";
+import { type FeedBoard, type FeedSource, LEASE_MS, type SourceEvents, type UserRecord } from "./source.ts";
 
-const [KIND, CLAIM] = ["feed", "consumer"];
+const [KIND, CLAIM, BOARD] = ["feed", "consumer", "feed-status"];
 const PAGE = 1000;
 /** No key begins with this. Holding it keeps the server polling, without reading any group. */
 const NO_GROUP = "~";
@@ -16,6 +16,15 @@ export class FleetSource implements FeedSource {
   /** Less than on a node, because polls and reads add to the delay. */
   readonly batchMs: number = 100;
   readonly isExclusive: boolean = false;
+  readonly board: FeedBoard = {
+    read: async <Body>(name: string) => {
+      const body = await this.#fleet.journal.readKept(BOARD, name);
+      return body && (decodeBody(body) as Body);
+    },
+    post: async (name, body, lifetimeMs) => {
+      await this.#fleet.journal.keep({ kind: BOARD, name, body: encodeJson(body) }, { lifetimeMs });
+    },
+  };
   readonly #driver: Driver;
   readonly #fleet: FleetServer;
   /** The feeds that this server delivers. */
@@ -32,6 +41,10 @@ export class FleetSource implements FeedSource {
 
   eraOf(): string | undefined {
     return this.#fleet.journal.era;
+  }
+
+  isCleanRestart(former: string | undefined, era: string | undefined): boolean {
+    return former !== era && former?.split(" ")[0] === era?.split(" ")[0];
   }
 
   /** Methods that replace those of the server's journal: they add the notes of users to appends, and report changes. */
@@ -127,9 +140,13 @@ export class FleetSource implements FeedSource {
     if (isDamaged) throw new Error('its journal is damaged; run "coppice check --fleet"');
     const { generation } = this;
     const { groups, pipeline } = this.#driver.core;
-    const engine = groups.get(key)?.engine;
-    const latest = engine?.latest ?? [];
-    const isRefused = (): boolean => engine !== undefined && pipeline.refusalOf?.(engine, latest) !== undefined;
+    const loaded = groups.get(key)?.engine;
+    // A call may wait for long, and must not keep an unloaded group in memory. A rollback also changes the revision.
+    const [weak, latest] = [loaded && new WeakRef(loaded), loaded?.latest ?? []];
+    const isRefused = (): boolean => {
+      const engine = weak?.deref();
+      return engine !== undefined && pipeline.refusalOf?.(engine, latest) !== undefined;
+    };
     return {
       head: read,
       holds: () =>

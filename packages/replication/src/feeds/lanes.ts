@@ -1,7 +1,7 @@
 // Decides when the groups of a backlog are attempted, and in which batches, so that no group holds back the others.
 import { backoffMs, nextTurn } from "@coppice/storage/basics";
 import { pause } from "../fleet/environment.ts";
-import type { Backlog, Pending } from "./backlog.ts";
+import type { Backlog, Pending, Queue } from "./backlog.ts";
 
 /** The longest pause between calls while all of them fail. */
 const PAUSE_MS_MAX = 1000;
@@ -10,6 +10,10 @@ const PATIENCE_MS = 1000;
 const SUSPECT_PATIENCE_MS = 200;
 /** For each lane. */
 const ATTEMPTS_MAX = 8;
+/** Resends leave the other attempts of their lane to new changes. */
+const RESEND_ATTEMPTS_MAX = 4;
+/** While new changes keep waiting, one batch in this many is a resend. */
+const RESEND_SHARE = 8;
 const SLOWNESS_HALF_LIFE_MS = 60_000;
 
 export interface LanesEnvironment {
@@ -22,7 +26,7 @@ export interface LanesEnvironment {
 }
 
 interface Lane {
-  readonly groups: Set<Pending>;
+  readonly groups: Queue;
   readonly patienceMs: number;
   readonly attempts: Set<Promise<unknown>>;
   isRunning: boolean;
@@ -35,6 +39,9 @@ export class Lanes {
   #failures = 0;
   /** 1 after a failure, which isolates its cause. It doubles with each success, which clears the backlog of an outage. */
   #retrySize = 1;
+  #freshAt = 0;
+  /** Batches of new changes since the last resend. */
+  #freshBatches = 0;
   #slowest = { ms: 0, at: 0 };
 
   constructor(environment: LanesEnvironment) {
@@ -44,7 +51,7 @@ export class Lanes {
   }
 
   wake(): void {
-    for (const lane of this.#lanes) if (lane.groups.size > 0 && !lane.isRunning) void this.#run(lane);
+    for (const lane of this.#lanes) if (this.#hasWork(lane) && !lane.isRunning) void this.#run(lane);
   }
 
   /** If a call takes much longer than recent ones, its groups are offered to calls of their own until it ends. */
@@ -72,20 +79,21 @@ export class Lanes {
   }
 
   async #run(lane: Lane): Promise<void> {
-    const { backlog, batchSize, batchMs, ended } = this.#environment;
+    const { backlog, batchMs, ended } = this.#environment;
     const { groups, attempts } = lane;
     const isFresh = groups === backlog.fresh;
     lane.isRunning = true;
     // The caller is within the core.
     await nextTurn();
-    while (groups.size > 0 && !ended.aborted) {
+    while (this.#hasWork(lane) && !ended.aborted) {
       const startedAt = performance.now();
-      const batch = backlog.take(groups, isFresh ? batchSize : this.#retrySize);
+      const batch = isFresh ? this.#takeFirst(lane) : backlog.take(groups, this.#retrySize);
       const hasFailed = batch.length > 0 && (await this.#attempt(lane, batch)) === false;
       if (hasFailed) await pause(backoffMs(this.#failures++, 10, PAUSE_MS_MAX), ended);
-      else if (isFresh ? batch.length < batchSize || this.#repeats(startedAt) : batch.length === 0)
-        await pause(Math.max(0, startedAt + batchMs - performance.now()), ended);
-      else await nextTurn();
+      else if (batch.length === 0) {
+        const dueInMs = isFresh ? this.#freshAt + batchMs - startedAt : 0;
+        await pause(dueInMs > 0 ? dueInMs : batchMs, ended);
+      } else await nextTurn();
       if (attempts.size >= ATTEMPTS_MAX) await Promise.race(attempts);
     }
     lane.isRunning = false;
@@ -109,12 +117,27 @@ export class Lanes {
     });
   }
 
-  /** Whether all that waits has changed since a batch began. */
-  #repeats(startedAt: number): boolean {
-    return (this.#environment.backlog.fresh.values().next().value?.since ?? Infinity) >= startedAt;
+  #hasWork({ groups }: Lane): boolean {
+    const { fresh, resends } = this.#environment.backlog;
+    return groups.size > 0 || (groups === fresh && resends.size > 0);
+  }
+
+  /** New changes go before resends. Both share a lane, so that the calls of a fast sink do not overlap. */
+  #takeFirst({ attempts }: Lane): Pending[] {
+    const { backlog, batchSize, batchMs } = this.#environment;
+    const [[oldest], now] = [backlog.fresh, performance.now()];
+    const mayResend = attempts.size < RESEND_ATTEMPTS_MAX && backlog.resends.size > 0;
+    // What has changed since the last batch began waits for more changes to join it.
+    const isDue = (oldest?.since ?? now) < this.#freshAt || now >= this.#freshAt + batchMs;
+    const batch =
+      isDue && !(mayResend && this.#freshBatches >= RESEND_SHARE - 1) ? backlog.take(backlog.fresh, batchSize) : [];
+    if (batch.length > 0) [this.#freshAt, this.#freshBatches] = [now, this.#freshBatches + 1];
+    if (batch.length > 0 || !mayResend) return batch;
+    this.#freshBatches = 0;
+    return backlog.take(backlog.resends, batchSize);
   }
 }
 
-function laneOf(groups: Set<Pending>, patienceMs: number): Lane {
+function laneOf(groups: Queue, patienceMs: number): Lane {
   return { groups, patienceMs, attempts: new Set(), isRunning: false };
 }

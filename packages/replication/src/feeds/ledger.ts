@@ -29,6 +29,26 @@ export async function writeAll(source: FeedSource, records: readonly FeedRecord[
 /** Has the sink store a position, and returns the highest that it was ever given. */
 export type Reserve = (position: number) => Promise<number>;
 
+/** The acknowledgements that a term could not store. Each term has another ceiling. */
+export interface Unstored {
+  readonly ceiling: number;
+  readonly records: readonly FeedRecord[];
+}
+
+/** What a new term knows apart from the stored records. */
+export interface Evidence {
+  /** The highest position of which the sink or this process knows. */
+  readonly floor: number;
+  /** What the sink says that it has, if it can tell. */
+  readonly held: readonly FeedVersion[] | undefined;
+  /** Whether the storage had none of the feed's groups when this node started. */
+  readonly wasEmpty: boolean;
+  /** The era from which this server has seen the database restart into the present one. */
+  readonly formerEra: string | undefined;
+  /** Of this server's last term. */
+  readonly unstored: Unstored | undefined;
+}
+
 /** Lasts as long as one claim. */
 export class Ledger {
   readonly delivered: Map<string, Delivered> = new Map();
@@ -64,13 +84,13 @@ export class Ledger {
       this.delivered.set(key, body);
   }
 
-  /**
-   * @param floor the highest position of which the sink or this process knows
-   * @param held what the sink says that it has, if it can tell
-   * @param wasEmpty whether the storage had none of the feed's groups when this node started
-   * @returns whether the storage may have been restored
-   */
-  async load(floor: number, held: readonly FeedVersion[] | undefined, wasEmpty: boolean): Promise<boolean> {
+  get unstored(): Unstored {
+    return { ceiling: this.#state.ceiling, records: [...this.#unstored.values()] };
+  }
+
+  /** Returns whether the storage may have been restored. */
+  async load(evidence: Evidence): Promise<boolean> {
+    const { floor, held, wasEmpty, unstored } = evidence;
     const [source, feed, { home, selection }] = [this.#source, this.#feed, this.#sink];
     const era = source.eraOf(this.#sink);
     // There are several after a crash while the feed moved to another domain.
@@ -78,11 +98,13 @@ export class Ledger {
     const state = states.toSorted((a, b) => b.body.ceiling - a.body.ceiling)[0]?.body;
     await this.readDelivered();
     await this.readDoubts();
+    const isRestarted = state !== undefined && this.#hasOnlyRestarted(state, era, evidence);
+    if (isRestarted && unstored?.ceiling === state.ceiling) await this.write(unstored.records);
     // The stored ceiling counts too, because the sink may have been restored.
     this.position = Math.max(floor, state?.ceiling ?? 0);
     if (held !== undefined) await this.doubt(this.#differences(held, (this.#reserve && state?.staleBelow) ?? 0));
     // Nothing that was stored or remembered in another era describes the sink: a restore erases the traces of later deliveries.
-    const isRestored = state !== undefined && state.era !== era;
+    const isRestored = state !== undefined && state.era !== era && !isRestarted;
     // A storage that was restored from an export has groups, but no records of feeds. An empty one may be the wrong one, or a
     // member that has yet to join. It must not prune, because the right one would not know that the sink was emptied.
     const isNew = state === undefined ? !wasEmpty : state.selection !== selection;
@@ -96,12 +118,22 @@ export class Ledger {
       ceiling: 0,
       selection,
       era,
+      formerEra: state?.era === era ? state?.formerEra : state?.era,
       isUnordered,
     };
     await this.#raiseCeiling();
     await this.write([...this.restarts.values(), ...states.filter(({ key }) => key !== home)].map(removal));
     this.isComplete = true;
     return isRestored;
+  }
+
+  /**
+   * A copy of a cleanly stopped database looks like the original, which may have had later terms. Each of those has reserved
+   * higher positions at the sink. Without `reserve`, only a server that has seen the restart can vouch for it.
+   */
+  #hasOnlyRestarted(state: FeedState, era: string | undefined, { floor, formerEra }: Evidence): boolean {
+    if (this.#source.isCleanRestart?.(state.era, era) !== true) return false;
+    return this.#reserve === undefined ? formerEra === state.era : floor <= state.ceiling;
   }
 
   /** Without the sink's help, positions would fall in a restore. They are then all 0, so that no sink ignores a change. */
@@ -125,6 +157,8 @@ export class Ledger {
     const keys = new Set([...this.delivered.keys(), ...other.keys()]);
     return [...keys].filter((key) => {
       const [own, theirs] = [content(this.delivered.get(key)?.version), other.get(key)];
+      // All unfinished deliveries have the empty version. Only the position shows that the sink has kept its part.
+      if (own === "" && (theirs?.position ?? 0) < (this.delivered.get(key)?.rest?.position || Infinity)) return true;
       // A restored sink may have the right content at a position that a due or late prune removes.
       return own !== content(theirs?.version) || (own !== ABSENT && (theirs?.position ?? 0) < staleBelow);
     });

@@ -36,6 +36,23 @@ export interface Delivered {
   readonly version: string;
   /** In a fleet, that version includes the journal up to here. */
   readonly head: number;
+  /** While a delivery is unfinished, `version` is empty. A reader that has no `rest` then sends the group whole. */
+  readonly rest?: Rest | undefined;
+}
+
+/** What the sink lacks of one version of a group. */
+export interface Rest {
+  readonly version: string;
+  /** Of the last call that the sink has acknowledged. */
+  readonly position: number;
+  /** Keys that were not sent yet. */
+  readonly keys: readonly string[];
+  /** The rows with this key and higher ones were not sent yet. */
+  readonly from?: string | undefined;
+  /** Keys that the sink has refused one by one. */
+  readonly refused: readonly string[];
+  /** The sink may have rows that do not exist. Their positions are lower than this. */
+  readonly sweepBelow?: number | undefined;
 }
 
 export interface FeedState {
@@ -47,6 +64,8 @@ export interface FeedState {
   readonly isUnordered?: boolean;
   /** The era of the storage in which the sink was last known not to be ahead. */
   readonly era: string | undefined;
+  /** The era before that one. */
+  readonly formerEra?: string | undefined;
   /** Every group is being sent, or was, with a higher position. What the sink then has with a lower one does not exist. */
   readonly staleBelow?: number | undefined;
   /** Whether the sink has acknowledged a prune at `staleBelow`. */

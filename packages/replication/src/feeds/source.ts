@@ -11,7 +11,16 @@ export interface SourceEvents {
   missed(): void;
 }
 
+/** Short-lived JSON values that all servers of a fleet can read. */
+export interface FeedBoard {
+  read<Body>(name: string): Promise<Body | undefined>;
+  post(name: string, body: unknown, lifetimeMs: number): Promise<void>;
+}
+
 export interface FeedSource {
+  readonly board?: FeedBoard;
+  /** Whether the storage's files were closed cleanly in one era, and opened in the other. They may have been copied in between. */
+  isCleanRestart?(former: string | undefined, era: string | undefined): boolean;
   /** Each batch costs a sync and a commit, so batches that are not full begin at most this often. */
   readonly batchMs: number;
   /** Whether no other process can deliver, so that claims do not expire. */

@@ -1,21 +1,14 @@
 // Defines feeds, and asks a node about them.
 import type { CompleteRow, TableDefinition } from "@coppice/collections";
 import type { StructFields } from "@coppice/crdt";
-import {
-  type Feed,
-  type FeedChange,
-  type FeedStatus,
-  type Node,
-  ReplicationError,
-  type SignalOptions,
-} from "@coppice/replication";
+import { type Feed, type FeedStatus, type Node, ReplicationError, type SignalOptions } from "@coppice/replication";
 import { type FeedSink, NodeInternals, forgetFeed } from "@coppice/replication/internal";
 import { type GroupId, domainOf, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { abortable, checkNames } from "@coppice/storage/basics";
+import { HANDLER_BYTES_MAX, handlerReader } from "./handler-changes.ts";
 import type { FeedOptions, GroupFeedOptions, TableFeedOptions } from "./options.ts";
-import { tableReader } from "./table-changes.ts";
-import { type Outgoing, groupOutgoing, tableOutgoing } from "./webhook-bodies.ts";
-import { webhook } from "./webhook.ts";
+import { webhookReader } from "./webhook-bodies.ts";
+import { ENVELOPE_BYTES, webhook } from "./webhook.ts";
 
 type AnyOptions = FeedOptions<never> & { readonly table?: TableDefinition; readonly prefix?: GroupId };
 
@@ -30,6 +23,7 @@ const OPTIONS: Record<keyof AnyOptions, true> = {
   reserve: true,
   versions: true,
   prune: true,
+  sweep: true,
   timeoutMs: true,
   batchSize: true,
 };
@@ -45,7 +39,7 @@ export function changeFeed<Input, Row, Key, Fields extends StructFields, IndexNa
 export function changeFeed(options: GroupFeedOptions): Feed;
 export function changeFeed(options: AnyOptions): Feed {
   checkNames("changeFeed", options, OPTIONS, invalid);
-  const { name, table, prefix, handle, url, secret, reserve, versions, prune } = options;
+  const { name, table, prefix, handle, url, secret, reserve, versions, prune, sweep: sweeps = false } = options;
   const { timeoutMs = 15_000, batchSize = 100, bodyBytesMax = 100_000 } = options;
   checkName(name);
   const refuse = (reason: string): Error => invalid(`the feed ${name}: ${reason}`);
@@ -70,27 +64,29 @@ export function changeFeed(options: AnyOptions): Feed {
   const below = table === undefined ? (prefix as GroupId) : [table.name];
   const selection = Array.isArray(below) && below.length === 0 ? "" : encodeGroupPrefix(below);
   const home = encodeGroupId(selection === "" || typeof below === "string" ? "feeds" : [domainOf(below), "feeds"]);
-  const common = { selection, home, type: table?.type, timeoutMs, batchSize, versions, prune };
-  if (url !== undefined) {
-    const hook = webhook({ name, url, secret, timeoutMs, bodyBytesMax }, refuse);
-    const deliver: FeedSink["deliver"] = (changes, _, signal) => hook.changes(changes as Outgoing[], signal);
-    const own: Pick<FeedSink, "read" | "reserve" | "prune"> = {
-      read: table ? tableOutgoing(table) : groupOutgoing,
-      reserve: reserve === true ? hook.reserve : reserve,
-      prune: reserve && ((position, signal) => hook.prune(below, position, signal)),
-    };
-    // Each request has its own timeout, and a large group takes many.
-    return { name, "~sink": { ...common, ...own, callMs: Infinity, deliver } };
-  }
-  const read: FeedSink["read"] = table
-    ? tableReader(table)
-    : (change) =>
-        (users): FeedChange => ({ ...change, users });
-  const own = { reserve, deliver: handle } as unknown as Pick<FeedSink, "reserve" | "deliver">;
-  return { name, "~sink": { ...common, ...own, callMs: timeoutMs, read } };
+  const common = { selection, home, type: table?.type, timeoutMs, batchSize, versions, sweeps };
+  const hook = url === undefined ? undefined : webhook({ name, url, secret, bodyBytesMax }, refuse);
+  const bytesMax = hook ? bodyBytesMax - ENVELOPE_BYTES : HANDLER_BYTES_MAX;
+  const own: Pick<FeedSink, "read" | "reserve" | "prune" | "deliver"> = hook
+    ? {
+        read: webhookReader(table, bytesMax),
+        reserve: reserve === true ? hook.reserve : reserve,
+        prune:
+          reserve &&
+          ((position, signal, except, origin) =>
+            hook.prune({ prefix: below, position, ...(sweeps && { except }) }, signal, origin)),
+        deliver: (changes, _, signal, origin) => hook.changes(changes as string[], signal, origin),
+      }
+    : {
+        read: handlerReader(table),
+        reserve: reserve as FeedSink["reserve"],
+        prune: prune && ((position, signal, except) => prune(position, signal, except)),
+        deliver: (changes, node, signal) => handle?.(changes as never[], node as Node, signal),
+      };
+  return { name, "~sink": { ...common, ...own, bytesMax, isWebhook: hook !== undefined } };
 }
 
-function checkSink({ url, reserve, versions, prune }: AnyOptions, refuse: (reason: string) => Error): void {
+function checkSink({ url, reserve, versions, prune, sweep }: AnyOptions, refuse: (reason: string) => Error): void {
   if (reserve !== undefined && typeof reserve !== "function" && (reserve !== true || url === undefined))
     throw refuse("reserve must be a function, or true with url");
   if (versions !== undefined && typeof versions !== "function") throw refuse("versions must be a function");
@@ -98,6 +94,8 @@ function checkSink({ url, reserve, versions, prune }: AnyOptions, refuse: (reaso
     throw refuse("prune must be a function, and cannot be combined with url");
   if (prune !== undefined && reserve === undefined)
     throw refuse("prune needs reserve, without which all positions are 0");
+  if (sweep !== undefined && typeof sweep !== "boolean") throw refuse("sweep must be true or false");
+  if (sweep === true && reserve === undefined) throw refuse("sweep needs reserve, without which all positions are 0");
 }
 
 /** Returns the backlog and the failures of each feed of a node. Throws `CLOSED`. */

@@ -3,6 +3,6 @@
  *
  * @module
  */
-export type { Feed, FeedChange, FeedStatus, FeedUser, FeedVersion } from "@coppice/replication";
+export type { Feed, FeedChange, FeedStatus, FeedSweep, FeedUser, FeedVersion } from "@coppice/replication";
 export { changeFeed, feedStatus, removeFeed } from "./change-feed.ts";
 export type { FeedOptions, GroupFeedOptions, TableChange, TableFeedOptions } from "./options.ts";

@@ -14,7 +14,7 @@ export interface FeedOptions<Change> {
   readonly name: string;
   /**
    * Receives at most one change for each group. Resolving acknowledges them; after a rejection they are tried again in smaller
-   * batches. Calls overlap if one is slow or repeated. `signal` aborts after `timeoutMs`, and when this node stops delivering.
+   * batches, and then with fewer rows. Calls overlap if one is slow or repeated. `signal` aborts after `timeoutMs`, and when this node stops delivering.
    */
   readonly handle?: (changes: readonly Change[], node: Node, signal: AbortSignal) => unknown;
   /** Where to POST the changes as Standard Webhooks. A status from 200 to 299 acknowledges them. */
@@ -39,9 +39,15 @@ export interface FeedOptions<Change> {
    * Removes from the sink every group whose last change had a lower position; the sink must then ignore such changes. It is
    * called after a feed has sent all groups: at first unless there were none, after a restore that it has noticed, and after
    * `removeFeed`. Needs `reserve` and `handle`; a webhook with `reserve` gets the event `coppice.prune`.
+   * `except` lists groups that exist, but whose changes the sink rejects. A sink with `sweep` must keep them.
    * Default: groups that a restore has removed stay in the sink, unless `versions` returns them.
    */
-  readonly prune?: (position: number, signal: AbortSignal) => unknown;
+  readonly prune?: (position: number, signal: AbortSignal, except?: readonly GroupId[]) => unknown;
+  /**
+   * Declares that the sink stores each row's position, and applies the `sweep` of a change. A group that takes several calls is
+   * then sent again without removing its rows first. Needs `reserve`. Default false.
+   */
+  readonly sweep?: boolean;
   /** How long one call or request may take, in milliseconds. Default 15 000. */
   readonly timeoutMs?: number;
   /** The most changes in one call, from 1 to 1 000. Default 100. */

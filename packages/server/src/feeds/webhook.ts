@@ -1,15 +1,14 @@
 // Signs and sends requests as https://www.standardwebhooks.com specifies.
-import { createHmac, randomUUID } from "node:crypto";
-import { setTimeout as delay } from "node:timers/promises";
+import { createHash, createHmac, randomUUID } from "node:crypto";
+import { type FeedOrigin, SinkFailure } from "@coppice/replication/internal";
 import type { GroupId } from "@coppice/storage";
-import { abortable, backoffMs, withTimeout } from "@coppice/storage/basics";
-import { type Outgoing, listsOf } from "./webhook-bodies.ts";
 
 /** Room for what surrounds the changes in a body. */
-const ENVELOPE_BYTES = 192;
-/** A large group takes many requests, and should not start over for one that fails. */
-const ATTEMPTS = 3;
-const RETRY_MS = 100;
+export const ENVELOPE_BYTES = 192;
+/** Statuses that object to the content of a request. */
+const REFUSING: ReadonlySet<number> = new Set([400, 409, 413, 422]);
+/** Errors that occur before a request is sent. */
+const UNCONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$|CERT/;
 const RETRY_AFTER_MS_MAX = 300_000;
 const ANSWER_BYTES_MAX = 1024;
 
@@ -17,19 +16,23 @@ export interface WebhookOptions {
   readonly name: string;
   readonly url: string;
   readonly secret: string | readonly string[] | undefined;
-  readonly timeoutMs: number;
   readonly bodyBytesMax: number;
 }
 
+/** Each method makes one request. */
 export interface Webhook {
-  changes(changes: readonly Outgoing[], signal: AbortSignal): Promise<void>;
+  changes(changes: readonly string[], signal: AbortSignal, origin?: FeedOrigin): Promise<void>;
   readonly reserve: (position: number, signal: AbortSignal) => Promise<number>;
-  prune(prefix: GroupId, position: number, signal: AbortSignal): Promise<void>;
+  prune(
+    data: { prefix: GroupId; position: number; except?: readonly GroupId[] },
+    signal: AbortSignal,
+    origin: FeedOrigin,
+  ): Promise<void>;
 }
 
 /** No message quotes the URL, whose path is often a secret. */
 export function webhook(
-  { name, url, secret, timeoutMs, bodyBytesMax }: WebhookOptions,
+  { name, url, secret, bodyBytesMax }: WebhookOptions,
   refuse: (reason: string) => Error,
 ): Webhook {
   const target = URL.canParse(url) ? new URL(url) : undefined;
@@ -42,43 +45,38 @@ export function webhook(
     throw refuse(
       'secret must be "whsec_" and 24 to 64 bytes in base64, as from: echo whsec_$(openssl rand -base64 32)',
     );
-  const late = (): Error => new Error(`the webhook did not answer within ${timeoutMs} ms (timeoutMs)`);
-  let quietUntil = 0;
 
-  const send = async (body: string, isRepeatable: boolean, signal: AbortSignal, take = discard): Promise<void> => {
-    const id = `msg_${randomUUID()}`;
-    for (let attempt = 0; ; attempt++) {
-      const waitMs = Math.max(
-        quietUntil - performance.now(),
-        attempt === 0 ? 0 : backoffMs(attempt - 1, RETRY_MS, Infinity),
-      );
-      if (waitMs > 0) await abortable(delay(waitMs, undefined, { signal }), signal);
-      const failure = await withTimeout(timeoutMs, late, [signal], (own) => post(target, keys, id, body, own, take));
-      if (failure === undefined) return;
-      quietUntil = Math.max(quietUntil, performance.now() + failure.waitMs);
-      if (!isRepeatable || attempt + 1 === ATTEMPTS || failure.waitMs > 0)
-        throw new Error(`the webhook ${failure.reason}`);
-    }
+  const send = (
+    type: string,
+    data: string,
+    signal: AbortSignal,
+    origin?: FeedOrigin,
+    take = discard,
+  ): Promise<void> => {
+    const { tag, at } = origin ?? { tag: randomUUID(), at: Date.now() };
+    const body = `{"type":"coppice.${type}","timestamp":"${new Date(at).toISOString()}","data":${data}}`;
+    if (Buffer.byteLength(body) > bodyBytesMax)
+      throw new SinkFailure("a key is too long for a request; raise bodyBytesMax", "refused");
+    // A receiver may drop a request whose id it knows, so no two bodies share one.
+    const id = `msg_${createHash("sha256").update(tag).update(body).digest("hex").slice(0, 32)}`;
+    return post(target, keys, id, body, signal, take);
   };
 
   // The empty list suits a receiver that does not look at the type.
-  const event = (type: string, data: object): string =>
-    JSON.stringify({ type, timestamp: new Date().toISOString(), data: { feed: name, ...data, changes: [] } });
+  const event = (data: object): string => JSON.stringify({ feed: name, ...data, changes: [] });
 
   return {
-    async changes(changes, signal) {
-      const head = `"type":"coppice.changes","timestamp":"${new Date().toISOString()}"`;
-      for (const { text, isRepeatable } of listsOf(changes, bodyBytesMax - ENVELOPE_BYTES))
-        await send(`{${head},"data":{"feed":"${name}","changes":[${text}]}}`, isRepeatable, signal);
-    },
+    changes: (changes, signal, origin) =>
+      send("changes", `{"feed":"${name}","changes":[${changes.join()}]}`, signal, origin),
     async reserve(position, signal) {
       let answer = "";
-      await send(event("coppice.reserve", { position }), true, signal, async (response) => {
+      // Each has a new id, because a receiver that drops duplicates would not answer.
+      await send("reserve", event({ position }), signal, undefined, async (response) => {
         answer = await shortText(response);
       });
       return positionIn(answer);
     },
-    prune: (prefix, position, signal) => send(event("coppice.prune", { prefix, position }), true, signal),
+    prune: (data, signal, origin) => send("prune", event(data), signal, origin),
   };
 }
 
@@ -108,7 +106,6 @@ function positionIn(answer: string): number {
   );
 }
 
-/** Resolves with the failure, if any. Rejects only on abort. */
 async function post(
   url: URL,
   keys: readonly Buffer[],
@@ -116,7 +113,7 @@ async function post(
   body: string,
   signal: AbortSignal,
   take: (response: Response) => Promise<void>,
-): Promise<{ readonly reason: string; readonly waitMs: number } | undefined> {
+): Promise<void> {
   const timestamp = String(Math.floor(Date.now() / 1000));
   const sign = (key: Buffer): string =>
     `v1,${createHmac("sha256", key).update(`${id}.${timestamp}.${body}`).digest("base64")}`;
@@ -126,17 +123,33 @@ async function post(
     "webhook-timestamp": timestamp,
     "webhook-signature": keys.map(sign).join(" "),
   };
+  let response: Response;
   try {
-    const response = await fetch(url, { method: "POST", headers, body, redirect: "manual", signal });
+    response = await fetch(url, { method: "POST", headers, body, redirect: "manual", signal });
     await (response.ok ? take : discard)(response);
-    if (response.ok) return undefined;
-    const after = [429, 503].includes(response.status) ? (response.headers.get("retry-after") ?? "") : "";
-    const waitMs = (/^\d+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now()) || 0;
-    const hint = response.status < 400 ? "; redirects are not followed" : "";
-    return { reason: `answered with status ${response.status}${hint}`, waitMs: Math.min(waitMs, RETRY_AFTER_MS_MAX) };
   } catch (error) {
     signal.throwIfAborted();
-    const { code, message = "no connection" } = (error as { cause?: { code?: string; message?: string } }).cause ?? {};
-    return { reason: `cannot be reached: ${code ?? message}`, waitMs: 0 };
+    const {
+      code,
+      syscall,
+      message = "no connection",
+    } = (error as { cause?: Partial<NodeJS.ErrnoException> }).cause ?? {};
+    const reason = `the webhook cannot be reached: ${code ?? message}`;
+    throw syscall === "connect" || UNCONNECTED.test(code ?? "")
+      ? new SinkFailure(reason, "unreachable")
+      : new Error(reason);
   }
+  if (!response.ok) throw failureOf(response);
+}
+
+function failureOf({ status, headers }: Response): Error {
+  const reason = `the webhook answered with status ${status}`;
+  const after = headers.get("retry-after") ?? "";
+  const askedMs = (/^\d+(\.\d+)?$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now()) || 0;
+  const waitMs = Math.max(0, Math.min(askedMs, RETRY_AFTER_MS_MAX));
+  if (status === 410) return new SinkFailure(`${reason}; the feed is paused, and keeps its backlog`, "gone", waitMs);
+  if (status === 429 || (status === 503 && waitMs > 0)) return new SinkFailure(reason, "limited", waitMs);
+  if ([502, 503, 504].includes(status) || waitMs > 0) return new SinkFailure(reason, "overloaded", waitMs);
+  if (REFUSING.has(status)) return new SinkFailure(reason, "refused");
+  return new Error(status < 400 ? `${reason}; redirects are not followed` : reason);
 }

@@ -172,7 +172,10 @@ export interface ListedRow extends SharedRow {
 export interface SharedJournal {
   /** For messages, such as `postgres://host/database`. Contains no password. */
   readonly name: string;
-  /** Names the era that this handle has joined; the same for all handles in it. */
+  /**
+   * Names the era that this handle has joined; the same for all handles in it. Two names have the same part before a space only
+   * if the database was shut down cleanly between those eras.
+   */
   readonly era?: string | undefined;
   /** Creates the journal if it does not exist, and notes the era. Returns the id of the fleet: 32 hexadecimal digits that never change. */
   open(options?: { signal?: AbortSignal }): Promise<{ readonly id: string }>;

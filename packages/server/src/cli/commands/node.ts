@@ -87,7 +87,7 @@ function describeStatus(status: StatusBody, url: string, unready: Error | undefi
 
 function describeFeed({ name, isActive, pending, failing, lagMs, error }: FeedStatus): string {
   const backlog = `${pending} pending, ${failing} failing, ${(lagMs / 1000).toFixed(1)} s behind`;
-  return `${name}: ${isActive ? backlog : "not active here"}${error === undefined ? "" : `; ${error}`}`;
+  return `${name}: ${isActive ? "" : "not active here; "}${backlog}${error === undefined ? "" : `; ${error}`}`;
 }
 
 function typesCommand(program: Command, { streams }: CliContext): void {

@@ -5,6 +5,7 @@ const METRICS: readonly (readonly [name: string, help: string, read: (feed: Feed
   ["active", "1 while this node delivers the feed", ({ isActive }) => Number(isActive)],
   ["pending_groups", "Groups that wait for delivery", ({ pending }) => pending],
   ["failing_groups", "Groups whose last delivery failed", ({ failing }) => failing],
+  ["refused_rows", "Rows that the sink has refused", ({ refusedRows = 0 }) => refusedRows],
   ["lag_seconds", "How long the oldest pending group has waited", ({ lagMs }) => lagMs / 1000],
   ["delivered_total", "Changes that were acknowledged", ({ delivered }) => delivered],
   ["failures_total", "Failed attempts to deliver", ({ failures }) => failures],
