@@ -60,7 +60,8 @@ export class Pruner {
     const rejected: GroupId[] = [];
     for (const pending of this.#backlog.all.values()) {
       if (pending.since > scannedAt || (pending.failures > 0 && pending.isSafe === true)) continue;
-      if (!this.#canSkip(pending) || rejected.push(decodeGroupKey(pending.key)) > REJECTED_MAX) return;
+      if (!this.#canSkip(pending, rejected.length === 0) || rejected.push(decodeGroupKey(pending.key)) > REJECTED_MAX)
+        return;
     }
     this.#dueAt = Infinity;
     try {
@@ -73,9 +74,11 @@ export class Pruner {
     }
   }
 
-  /** A sink with `sweep` spares the group. Another must never have acknowledged it, and have accepted others between its failures. */
-  #canSkip({ key, failures, successes: [first, last] = [0, 0] }: Pending): boolean {
+  /** A sink with `sweep` spares the group. Another must never have acknowledged it, and must accept other groups. */
+  #canSkip({ key, failures, successes: [first, last] = [0, 0] }: Pending, isFirst: boolean): boolean {
     const { sink, ledger } = this.#environment;
-    return failures >= REJECTED_FAILURES && (sink.sweeps || (last > first && !ledger.delivered.has(key)));
+    // One group may have been the last to be sent. Several that fail with no success in between suggest an outage.
+    const acceptsOthers = last > (isFirst ? 0 : first);
+    return failures >= REJECTED_FAILURES && (sink.sweeps || (acceptsOthers && !ledger.delivered.has(key)));
   }
 }

@@ -14,6 +14,7 @@ export const LASTING_FAILURES = 2;
 const STREAK_MAX = 1000;
 /** The same for rows that were refused before. */
 const RETRY_STREAK_MAX = 16;
+const NAMED_MAX = 10;
 /** A resend runs at least this long before a new change of its group interrupts it. Reading the group again costs time for each row. */
 const [TURN_MS, TURN_MS_PER_ROW] = [1000, 0.02];
 
@@ -207,14 +208,17 @@ export class Transfer {
 
   #setAside(key: string, error: unknown): void {
     this.#refused.delete(key);
+    this.refusal = this.#named(key, error);
     this.#refused.add(key);
     this.#streak++;
-    this.refusal = this.#named(key, error);
   }
 
   #named(key: string, error: unknown): Error {
     const { rows, isSealed } = this.#captured;
-    return new Error(`${isSealed ? "a row" : `row ${rows.nameOf(key)}`}: ${reasonOf(error)}`, { cause: error });
+    if (isSealed) return new Error(`a row: ${reasonOf(error)}`, { cause: error });
+    const others = [...this.#refused].slice(0, NAMED_MAX).map((each) => rows.nameOf(each));
+    const more = others.length === 0 ? "" : `; ${this.#refused.size} more refused, including ${others.join(", ")}`;
+    return new Error(`row ${rows.nameOf(key)}: ${reasonOf(error)}${more}`, { cause: error });
   }
 
   /** At least one. */
@@ -246,7 +250,7 @@ export class Transfer {
     const changes = [rows.write(own, keys)];
     if (!isRepeatable) pending.stamp = undefined;
     await ledger.reserve();
-    const isEmpty = keys.length === 0 && !replaces && piece.version !== change.version;
+    const isEmpty = keys.length === 0 && piece.version !== change.version;
     await caller.deliver({
       groups: [pending],
       changes,
