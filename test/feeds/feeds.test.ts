@@ -389,6 +389,7 @@ test("bad options are refused with their cause", async () => {
     [{ handle: down, batchSize: 0 }, "batchSize"],
     [{ url: "http://127.0.0.1/", prune: down }, "prune must"],
     [{ handle: down, prune: down }, "prune needs reserve"],
+    [{ handle: down, sweep: true }, "sweep needs reserve"],
     [{ handle: down, reserve: true }, "reserve must"],
     [{ url: "nowhere" }, "url must"],
     [{ url: "http://127.0.0.1/", secret: "short" }, "secret must"],

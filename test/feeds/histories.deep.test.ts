@@ -2,9 +2,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { memoryFleet } from "@coppice/storage/fleet";
 import type { Node } from "coppice";
-import { openTable } from "coppice/collections";
+import { openTable, transact } from "coppice/collections";
+import { removeFeed } from "coppice/feeds";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { Mirror } from "./mirror.test-support.ts";
 import { Sink, card, cards, expectStatus, serve, start } from "./sink.test-support.ts";
 
 const SEED = Number(process.env["SEED"] ?? 1);
@@ -40,4 +42,41 @@ test.each([SEED, SEED + 1])("the sink equals the fleet after history %i", async 
   const rows = [...(await openTable(await start({ fleet: fleet.journal() }), cards)).rows()];
   expect(rows.length).toBeGreaterThan(0);
   await sink.expectRows(...rows);
+});
+
+test.each([
+  ["webhook", true],
+  ["webhook", false],
+  ["handler", true],
+])("a %s that fails at random, and applies failed calls late, equals the fleet; sweep %s", async (kind, sweep) => {
+  const choices = fc.sample(fc.noBias(fc.nat()), { seed: SEED, numRuns: 5000 });
+  const pick = (count: number): number => (choices.pop() ?? 1) % count;
+  const [mirror, fleet, late, deleted] = [new Mirror(), memoryFleet(), [] as Promise<unknown>[], new Set<string>()];
+  mirror.gate = (pieces) => {
+    if (pick(4) > 0) return false;
+    if (pick(2) === 0) return 429;
+    late.push(delay(pick(500)).then(() => mirror.apply(pieces)));
+    return 500;
+  };
+  const feeds = [await mirror.feed(kind, { sweep })];
+  let consumer = await start({ fleet: fleet.journal(), feeds });
+  const table = await openTable(await start({ fleet: fleet.journal() }), cards);
+  for (let step = 1; step <= 40; step++) {
+    await transact(() => {
+      for (let count = pick(25); count >= 0; count--)
+        void table.put(card(`b${pick(2)}`, pick(60), pick(60) === 0 ? "bad" : `t${step}`.padEnd(1000)));
+      const key = [`b${pick(2)}`, pick(20)] as const;
+      deleted.add(String(key));
+      void table.delete(key);
+    });
+    await delay(pick(120));
+    if (step % 17 === 0) await removeFeed(consumer, "copy");
+    if (step % 19 === 0) consumer = await consumer.close().then(() => start({ fleet: fleet.journal(), feeds }));
+  }
+  await table.putAll([...table.rows()].filter(({ title }) => title === "bad").map(({ board, id }) => card(board, id)));
+  mirror.gate = () => false;
+  await Promise.all(late);
+  await expectStatus(consumer);
+  await mirror.expectRows(table.rows());
+  expect(mirror.removed.filter((key) => sweep && !deleted.has(key))).toEqual([]);
 });

@@ -79,6 +79,22 @@ describe.runIf(hasPostgres)("the SQL mirror", { timeout: 480_000 }, () => {
     await expectEqual(postgres, start(postgres, "--data", `${work}/backup`));
   });
 
+  test("keeps a refused card through a resend, and sweeps a stale one", async () => {
+    const [postgres, work] = [await database(), await temporaryDirectory()];
+    const first = start(postgres, "--data", `${work}/data`);
+    for (let id = 0; id < 6; id++) await first.ask(`put a ${id} t`);
+    await expectEqual(postgres, first);
+    await postgres.sql("ALTER TABLE cards ADD CHECK (title <> 'bad'); INSERT INTO cards VALUES ('a', 9, 'stale')");
+    await first.ask("put a 2 bad");
+    await first.kill();
+    await cp(`${work}/data`, `${work}/backup`, { recursive: true });
+    const server = start(postgres, "--data", `${work}/backup`);
+    await expect.poll(() => postgres.sql("SELECT count(*) FROM prunes"), WAIT).toBe("1");
+    await expect.poll(() => postgres.sql("SELECT string_agg(title, '') FROM cards"), WAIT).toBe("tttttt");
+    await server.ask("put a 2 good");
+    await expectEqual(postgres, server);
+  });
+
   test("ignores a late batch for a board that a restore has removed", async () => {
     const [postgres, work] = [await database(), await temporaryDirectory()];
     // The built example is imported by its URL, since it is no dependency of the tests.

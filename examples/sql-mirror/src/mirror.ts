@@ -7,6 +7,8 @@ import { type Card, cards } from "./cards.ts";
 const CREATE_TABLES = `
   SELECT pg_advisory_xact_lock(hashtext('sql-mirror'));
   CREATE TABLE IF NOT EXISTS cards (board text, id bigint, title text NOT NULL, PRIMARY KEY (board, id));
+  CREATE TABLE IF NOT EXISTS card_positions (
+    board text, id bigint, position bigint NOT NULL, PRIMARY KEY (board, id), FOREIGN KEY (board, id) REFERENCES cards ON DELETE CASCADE);
   CREATE TABLE IF NOT EXISTS boards (board text PRIMARY KEY, version text NOT NULL, position bigint NOT NULL);
   CREATE TABLE IF NOT EXISTS prunes (position bigint PRIMARY KEY);
   CREATE TABLE IF NOT EXISTS reservations (position bigint PRIMARY KEY)`;
@@ -22,6 +24,7 @@ export function mirror(pool: Pool): Feed {
   return changeFeed({
     name: "sql",
     table: cards,
+    sweep: true,
     async reserve(position) {
       await pool.query(CREATE_TABLES);
       await pool.query("INSERT INTO reservations VALUES ($1) ON CONFLICT DO NOTHING", [position]);
@@ -36,14 +39,14 @@ export function mirror(pool: Pool): Feed {
         await client.query(`SELECT pg_advisory_xact_lock_shared(${PRUNE_LOCK})`);
         for (const change of changes) await apply(client, change);
       }),
-    prune: (position) =>
+    prune: (position, _signal, except = []) =>
       inTransaction(pool, async (client) => {
         await client.query(`SELECT pg_advisory_xact_lock(${PRUNE_LOCK})`);
         await client.query("INSERT INTO prunes VALUES ($1) ON CONFLICT DO NOTHING", [position]);
         await client.query(
-          `WITH gone AS (DELETE FROM boards WHERE position < $1 RETURNING board)
+          `WITH gone AS (DELETE FROM boards WHERE position < $1 AND board <> ALL ($2) RETURNING board)
            DELETE FROM cards USING gone WHERE cards.board = gone.board`,
-          [position],
+          [position, except.map((group) => group[1])],
         );
       }),
   });
@@ -64,7 +67,7 @@ async function inTransaction(pool: Pool, work: (client: PoolClient) => Promise<v
 }
 
 async function apply(client: PoolClient, change: TableChange<Card, readonly [string, number]>): Promise<void> {
-  const { group, version, position, keys, rows } = change;
+  const { group, version, position, keys, rows, sweep } = change;
   const board = group[1];
   const { rowCount } = await client.query(
     `INSERT INTO boards SELECT $1, $2, $3 WHERE NOT EXISTS (SELECT FROM prunes WHERE position > $3)
@@ -75,11 +78,17 @@ async function apply(client: PoolClient, change: TableChange<Card, readonly [str
   if (rowCount === 0) return;
   if (keys === undefined) await client.query("DELETE FROM cards WHERE board = $1", [board]);
   else await client.query("DELETE FROM cards WHERE board = $1 AND id = ANY ($2)", [board, keys.map(([, id]) => id)]);
-  // PostgreSQL refuses NUL in text, so one such title would hold back its board.
+  // PostgreSQL refuses NUL in text. The feed would report such a card, and retry it until it is corrected.
   const titles = rows.map(({ title }) => title.replaceAll("\0", "\uFFFD"));
-  await client.query("INSERT INTO cards SELECT $1, * FROM unnest($2::bigint[], $3::text[])", [
-    board,
-    rows.map(({ id }) => id),
-    titles,
-  ]);
+  await client.query(
+    `WITH added AS (INSERT INTO cards SELECT $1, * FROM unnest($2::bigint[], $3::text[]) RETURNING board, id)
+     INSERT INTO card_positions SELECT board, id, $4 FROM added`,
+    [board, rows.map(({ id }) => id), titles, position],
+  );
+  if (sweep === undefined) return;
+  await client.query(
+    `DELETE FROM cards WHERE board = $1 AND id <> ALL ($3)
+     AND NOT EXISTS (SELECT FROM card_positions p WHERE p.board = $1 AND p.id = cards.id AND position >= $2)`,
+    [board, sweep.below, sweep.except.map(([, id]) => id)],
+  );
 }
