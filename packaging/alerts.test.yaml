@@ -145,3 +145,12 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="CoppiceFleetReloading", alertstate="firing"})
         eval_time: 1h
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'coppice_feed_lag_seconds{instance="a", feed="bad"}', values: 0x9 0+60x60 }
+      - { series: 'coppice_feed_lag_seconds{instance="b", feed="bad"}', values: 0x9 0+60x60 }
+      - { series: 'coppice_feed_lag_seconds{instance="a", feed="good"}', values: 1x52 0+60x7 0x9 }
+    promql_expr_test:
+      - expr: count by (feed) (ALERTS{alertname="CoppiceFeedBehind", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{ labels: '{feed="bad"}', value: 1 }]

@@ -120,3 +120,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has a database that keeps restarting or failing over"
           runbook: docs/operations/runbook.md#a-fleet-cannot-use-its-database
+      - alert: CoppiceFeedBehind
+        expr: max without (instance) (coppice_feed_lag_seconds) > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The feed {{ $labels.feed }} has changes that have waited for more than five minutes"
+          runbook: docs/operations/runbook.md#a-feed-is-behind

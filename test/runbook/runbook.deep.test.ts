@@ -21,6 +21,7 @@ const WITHOUT_TRANSCRIPT = [
   "A fleet needs another primary",
   "A fleet must return to an earlier time",
   "A server of a fleet has stopped",
+  "A feed is behind",
   "Devices cannot use a relay",
 ];
 
