@@ -3,6 +3,7 @@ import { type GroupId, parseGroupId } from "@coppice/storage/basics";
 import type { JwtOptions } from "../auth/jwt.ts";
 import { ServerError } from "../error.ts";
 import { readTextFile } from "../text-file.ts";
+import { type BudgetOptions, budgetOptions } from "./budget-settings.ts";
 import type { Setting } from "./settings.ts";
 
 export interface AccessSettings {
@@ -18,6 +19,8 @@ export interface AccessSettings {
   readonly accessGroup?: string;
   readonly accessChecks?: string;
   readonly userGroupBytesMax?: number;
+  readonly budget?: readonly string[];
+  readonly userBudgets?: readonly string[];
 }
 
 export interface AccessOptions extends Omit<JwtOptions, "onRefused" | "onKeysFailed" | "onWarning"> {
@@ -25,6 +28,7 @@ export interface AccessOptions extends Omit<JwtOptions, "onRefused" | "onKeysFai
   /** A module that exports `checks`, `onWrite`, or both. */
   readonly checksModule?: string | undefined;
   readonly groupBytesMax?: number | undefined;
+  readonly budgets?: BudgetOptions | undefined;
 }
 
 export const ACCESS_SETTINGS: readonly Setting[] = [
@@ -100,6 +104,18 @@ export const ACCESS_SETTINGS: readonly Setting[] = [
     option: "--user-group-bytes-max <bytes>",
     description: "size of a group above which users cannot make it larger; without it, 256 MiB",
   },
+  {
+    name: "budget",
+    kind: "assignments",
+    option: "--budget <field=value...>",
+    description: "the budget of every user, such as bytesMax=1000000000 groupsMax=500",
+  },
+  {
+    name: "userBudgets",
+    kind: "assignments",
+    option: "--user-budgets <user.field=value...>",
+    description: "overrides --budget for single users, such as backend.timeShareMax=1 backend.bytesMax=unlimited",
+  },
 ];
 
 /** Reads the settings, and the file they name; undefined for none. Throws `INVALID_OPTIONS` and `INVALID_GROUP_ID`. */
@@ -132,6 +148,7 @@ export async function accessOptions(
     group: group === undefined ? undefined : parseGroupId(group),
     checksModule: settings.accessChecks,
     groupBytesMax: settings.userGroupBytesMax,
+    budgets: budgetOptions(settings.budget, settings.userBudgets),
   };
 }
 

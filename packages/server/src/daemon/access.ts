@@ -45,7 +45,7 @@ async function loadChecks(name: string): Promise<Pick<Access, "checks" | "onWrit
 
 /** Throws `INVALID_OPTIONS`. */
 export async function daemonAccess(options: AccessOptions, log: Log, compression = true): Promise<DaemonAccess> {
-  const { group: id, checksModule, groupBytesMax: _, ...tokens } = options;
+  const { group: id, checksModule, budgets, groupBytesMax: _, ...tokens } = options;
   const ofWrites = checksModule === undefined ? {} : await loadChecks(checksModule);
   const warnings = new RateLimiter(WARNINGS_PER_MINUTE, 60_000);
   const warn = (event: string, message: string): void => {
@@ -67,8 +67,10 @@ export async function daemonAccess(options: AccessOptions, log: Log, compression
   const clients = webSocketClients({ compression });
   let group: AccessGroup | undefined;
   const identify: Access["identify"] = async (token, context) => {
-    const user = await verify(token, context);
-    return user === undefined || group === undefined ? user : await group.extend(user, context.signal);
+    const verified = await verify(token, context);
+    if (verified === undefined) return undefined;
+    const user = { ...verified, budget: budgets?.ofUsers.get(verified.id) ?? budgets?.common };
+    return group === undefined ? user : await group.extend(user, context.signal);
   };
   return {
     nodeOptions: { access: { identify, ...ofWrites }, clients },

@@ -2,7 +2,7 @@
 import { didYouMean } from "@coppice/storage/basics";
 import { ServerError, invalidOptions as invalid } from "../error.ts";
 import { jsonTrouble, parseExactJson } from "@coppice/crdt/exact-json";
-import { type SettingSpec, type SettingValue, type StorageObject, readSetting } from "./setting-kinds.ts";
+import { type SettingSpec, type SettingValue, type StorageObject, isRecord, readSetting } from "./setting-kinds.ts";
 
 /** How one domain differs from the node's own settings; what is absent is as there. */
 export interface DomainSettings {
@@ -103,8 +103,4 @@ function parseJson(text: string, where: string): unknown {
   } catch (cause) {
     throw new ServerError("INVALID_OPTIONS", `${where} ${jsonTrouble(cause)}`, { cause });
   }
-}
-
-function isRecord(given: unknown): given is Record<string, unknown> {
-  return typeof given === "object" && given !== null && !Array.isArray(given);
 }

@@ -15,7 +15,10 @@ export interface LimitSettings {
 }
 
 export function limitsOf({ groupsMax, newActorsMax, access }: LimitSettings): Partial<Limits> {
+  const bytesMax = access?.budgets?.common.bytesMax;
   return {
+    // For the bearers of share links, who get no budget from `identify`.
+    ...(bytesMax !== undefined && { userBytesMax: Math.max(1, Math.min(bytesMax, Number.MAX_SAFE_INTEGER)) }),
     ...(newActorsMax !== undefined && { clientNewActorsPerMinuteMax: newActorsMax }),
     ...(groupsMax !== undefined && { groupsMax }),
     ...(access?.groupBytesMax !== undefined && { userGroupBytesMax: access.groupBytesMax }),

@@ -8,6 +8,7 @@ export type SettingKind =
   | "count"
   | "list"
   | "textOrList"
+  | "assignments"
   | "flag"
   | "seconds"
   | "secondsOrOff"
@@ -59,6 +60,7 @@ const READERS: { readonly [Kind in SettingKind]: Reader } = {
     if (!isTextList(given)) return READERS.text(given, spec);
     return given.length > 1 ? given : given[0];
   },
+  assignments: (given, spec) => (isRecord(given) ? assignmentsOf(given) : READERS.list(given, spec)),
   flag: (given) =>
     given === true || given === "true" ? true : given === false || given === "false" ? false : undefined,
   seconds: (given) => {
@@ -76,6 +78,19 @@ function isDirectoryName(text: string): boolean {
   return text !== "" && !/^[a-z][a-z0-9+.-]+:/i.test(text);
 }
 
+export function isRecord(given: unknown): given is Record<string, unknown> {
+  return typeof given === "object" && given !== null && !Array.isArray(given);
+}
+
+/** An object of a configuration file as a flag has it: `{"a": {"b": 1}}` is `a.b=1`. */
+function assignmentsOf(given: Record<string, unknown>): string[] {
+  return Object.entries(given).flatMap(([name, value]) =>
+    isRecord(value)
+      ? assignmentsOf(value).map((inner) => `${name}.${inner}`)
+      : `${name}=${typeof value === "string" ? value : JSON.stringify(value)}`,
+  );
+}
+
 function isTextList(given: unknown): given is readonly string[] {
   return Array.isArray(given) && given.every((item) => typeof item === "string" && item !== "");
 }
@@ -91,6 +106,7 @@ const WANTED: { readonly [Kind in SettingKind]: (spec: SettingSpec) => string } 
   count: () => "a positive integer",
   list: () => "a list of strings",
   textOrList: () => "a string or a list of strings",
+  assignments: () => "an object, or a list of NAME=VALUE",
   flag: () => "true or false",
   seconds: () => SECONDS,
   secondsOrOff: () => `${SECONDS}, or "off"`,

@@ -314,7 +314,8 @@ function resolveOne(setting: Setting, sources: SettingSources): Resolved {
   if (flag !== undefined) return found(flag, setting.option, "flag");
   const text = sources.environment[variable];
   if (text !== undefined && text !== "") {
-    return found(["list", "textOrList"].includes(setting.kind) ? splitList(text) : text, variable, "environment");
+    const isList = ["list", "textOrList", "assignments"].includes(setting.kind);
+    return found(isList ? splitList(text) : text, variable, "environment");
   }
   const given = sources.file?.[name];
   if (given !== undefined) return found(given, `"${name}" in the file`, "file");
