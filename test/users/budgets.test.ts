@@ -8,7 +8,7 @@ import { type Budget, type NodeOptions, builtinTypes, createMemoryNetwork, creat
 import { automergeDoc } from "coppice/automerge";
 import { defineTable, openTable, transact, unchecked } from "coppice/collections";
 import { yjsDoc } from "coppice/yjs";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import * as Y from "yjs";
 import { serve } from "./serve.ts";
@@ -24,7 +24,7 @@ async function start(budget: Budget, options: NodeOptions = {}) {
   const onNotice = ({ message }: { message: string }): void => void notices.push(message);
   const access = { identify: (id: string) => ({ id, rules: { delete: [[]] }, ...(id === "bob" && { budget }) }) };
   const served = await serve(
-    {},
+    { types: [...builtinTypes, yjsDoc()] },
     { types: [...builtinTypes, yjsDoc()], clients: network.transport("server"), access, onNotice, ...options },
   );
   const post = async (token: string, group: string, op: string, args: unknown[], headers = {}): Promise<number> => {
@@ -173,12 +173,98 @@ test.each(["bob", "ann", undefined])(
     await second.close();
     const { post } = await server();
     const write = (group: string) => post("bob", group, "set", ["k", text("b")]);
-    // A server finds the deletions of others only after a refusal.
-    expect(await write("3")).toBe(token === "bob" ? 200 : 422);
-    await expect.poll(() => write("3"), { interval: 200 }).toBe(200);
+    expect(await write("3")).toBe(200);
     expect(await write("4")).toBe(422);
   },
 );
+
+type Server = Awaited<ReturnType<typeof start>>;
+
+function yjsUpdate(): Uint8Array {
+  const doc = new Y.Doc();
+  doc.getText("t").insert(0, text("b"));
+  return Y.encodeStateAsUpdate(doc);
+}
+
+const AS_BOB = { authorization: "Bearer bob" };
+
+/** Each stores 4000 bytes for Bob in a new group, in one attempt. */
+const ROUTES: Record<string, (server: Server) => Promise<unknown>> = {
+  operations: async ({ post }) => expect(await post("bob", "new", "set", ["k", text("b")])).toBe(200),
+  link: async ({ link }) =>
+    await (await (await link()).open(["m", "new"], lwwMap())).mutate((map) => map.set("k", text("b")), STORED),
+  async transaction({ link }) {
+    const bob = await link();
+    const schema = unchecked<{ id: number; text: string }>();
+    const tables = await Promise.all(
+      ["a", "b"].map((name) => openTable(bob, defineTable({ name, key: "id", schema }))),
+    );
+    await transact(() => tables.forEach((each, id) => void each.put({ id, text: text("b".repeat(id)) })), STORED);
+  },
+  async document({ url }) {
+    const init = { method: "POST", headers: { ...AS_BOB, "content-type": "application/octet-stream" } };
+    const body = Buffer.from(yjsUpdate());
+    expect((await fetch(`${url}/v1/groups/note%2F/document?type=yjs`, { ...init, body })).status).toBe(200);
+  },
+  async editor({ url, node }) {
+    const editor = new WebSocket(`${url.replace("http", "ws")}/v1/yjs/note%2F`, { headers: AS_BOB });
+    onTestFinished(() => editor.terminate());
+    await once(editor, "message");
+    const update = yjsUpdate();
+    editor.send(Buffer.concat([Buffer.of(0, 2, 128 + (update.length % 128), update.length >> 7), update]));
+    const note = await node.open(["note"], yjsDoc({ t: "text" }));
+    await expect.poll(() => note.value().t, SOON).toBe(text("b"));
+  },
+};
+
+describe.each(Object.entries(ROUTES))("usage is read again before a refusal: %s", (_name, write) => {
+  test("after another user has emptied a group that is not loaded", async () => {
+    const disk = new SimulatedDisk();
+    const server = () => start({ bytesMax: 6000 }, { storage: disk.backend() });
+    const first = await server();
+    await first.post("bob", "shared", "set", ["k", text("a")]);
+    await first.close();
+    const second = await server();
+    await second.post("ann", "shared", "delete", ["k"]);
+    await second.close();
+    const third = await server();
+    await write(third);
+    expect(await third.post("bob", "more", "set", ["k", text("c")])).toBe(422);
+  });
+
+  test.each([
+    ["entries", { bytesMax: 6000 }],
+    ["a group", { groupsMax: 1 }],
+  ])("after the deletion of %s at another server", async (what, budget) => {
+    const database = memoryFleet();
+    const server = () => start(budget, { fleet: database.journal() });
+    const [first, a, b] = [await server(), await server(), await server()];
+    await first.post("bob", "shared", "set", ["k", text("a")]);
+    await first.close();
+    expect(await b.post("bob", "more", "set", ["k", text("c")])).toBe(422);
+    if (what === "entries") await a.post("ann", "shared", "delete", ["k"]);
+    else await a.call("DELETE", "/v1/groups/m%2Fshared", { token: "bob" });
+    await write(b);
+    expect(await b.post("bob", "more", "set", ["k", text("c")])).toBe(422);
+  });
+});
+
+test("a small share of a large group is freed when another user empties the group", async () => {
+  const { post } = await start({ bytesMax: 6000 });
+  await post("ann", "shared", "set", ["ann", text("abcdefgh")]);
+  await post("bob", "shared", "set", ["bob", text("a")]);
+  expect(await post("bob", "new", "set", ["k", text("b")])).toBe(422);
+  for (const key of ["ann", "bob"]) await post("ann", "shared", "delete", [key]);
+  expect(await post("bob", "new", "set", ["k", text("b")])).toBe(200);
+});
+
+test("the known usage applies if a fleet cannot read it again", async () => {
+  const journal = memoryFleet().journal();
+  const { post } = await start({ bytesMax: 6000 }, { fleet: journal });
+  await post("bob", "1", "set", ["k", text("a")]);
+  vi.spyOn(journal, "readKept").mockRejectedValue(new Error("unreachable"));
+  expect(await post("bob", "2", "set", ["k", text("b")])).toBe(422);
+});
 
 test("a write that waits for a slow commit still counts after the usage is saved", { tags: "deep" }, async () => {
   const journal = memoryFleet().journal();

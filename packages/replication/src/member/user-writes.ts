@@ -118,6 +118,19 @@ export class UserWrites {
     return result;
   }
 
+  /**
+   * Call before a write of up to so many bytes, and wait for the result if there is one; see `Budgets.review`.
+   *
+   * @param groupOf returns undefined for a message that adds nothing
+   */
+  review(user: User | undefined, bytes: number, groupOf: () => GroupId | undefined): Promise<void> | undefined {
+    if (user === undefined) return undefined;
+    return this.accounts?.review(user, bytes, () => {
+      const id = groupOf();
+      return id === undefined ? [] : [encodeGroupId(id)];
+    });
+  }
+
   /** Whether an update of a Yjs document is built in steps first. If so, it is to be applied in `write`. */
   buildsAhead(user: User | undefined, id: GroupId, update: Uint8Array, write: () => void): boolean {
     const key = encodeGroupId(id);

@@ -25,6 +25,15 @@ export interface Budgets {
   mayBePresent(user: User, name: string, bytes: number): boolean;
   /** Counts a new group. False if there is no memory for its record. */
   mayCreate(user: User): boolean;
+  /**
+   * Call before a write of up to so many bytes is judged. If the budget may refuse it, returns a promise that resolves once
+   * the usage has been read again.
+   *
+   * @param keysOf returns the groups of the write. It is called only near a limit
+   */
+  review(user: User, bytes: number, keysOf: () => readonly string[]): Promise<void> | undefined;
+  /** Notes that a user waits for the server, so that busy accounts give way. */
+  request(user: User): void;
   /** Whether the account has had its share of the server's time. */
   mustWait(user: User): boolean;
   /** Call before a link's messages are handled, and the result after them. That throws if the link must end. */

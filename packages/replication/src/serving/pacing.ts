@@ -1,5 +1,5 @@
 // Holds back the messages of a client that has to wait: for a rate limit, for its account's share of the time, for its turn in a
-// fleet, or until a large write is built.
+// fleet, for a review of its usage, or until a large write is built.
 import { ACTOR_BYTES, type Actor, Reader, actorNode } from "@coppice/crdt";
 import type { Group } from "../core/directory/group.ts";
 import { allows } from "../core/levels.ts";
@@ -9,6 +9,7 @@ import { type Client, type WaitingMessage, contentsOf, mayWrite } from "./client
 import type { ClientLookups } from "./levels.ts";
 import type { UserRate } from "./user-rates.ts";
 import type { WriteGuard } from "./write-guard.ts";
+import { userOf } from "./writes.ts";
 
 /** Each costs a statement, and the first stays locked until the last is. */
 const TURN_GROUPS_MAX = 32;
@@ -21,6 +22,11 @@ const HELD_MAX = 100_000;
 
 /** The large writes that are built ahead, and whether each is done. */
 const built = /* @__PURE__ */ new WeakMap<Message, boolean>();
+
+/** The messages for which the usage of their account is read again, and whether that is done. */
+const reviewed = /* @__PURE__ */ new WeakMap<Message, boolean>();
+/** Clients send these while their users do nothing. */
+const ROUTINE: readonly Message["kind"][] = ["heartbeat", "sums", "ack"];
 
 export interface PacingEnvironment {
   readonly guard: WriteGuard;
@@ -66,7 +72,11 @@ export class Pacing {
   /** Whether a message may be handled now. If not, it is held. */
   admits(client: Client, message: Message, bytes: number): boolean {
     const held = this.#held.get(client);
-    if (held === undefined && !this.#mustWait(client, message)) return true;
+    if (held === undefined && !this.#mustWait(client, message, bytes)) {
+      const user = client.login.rights[0]?.user;
+      if (user !== undefined && !ROUTINE.includes(message.kind)) this.#environment.guard.budgets?.request(user);
+      return true;
+    }
     if (held === undefined) {
       this.#held.set(client, [{ message, bytes }]);
       this.#environment.pause(client);
@@ -90,7 +100,7 @@ export class Pacing {
     this.#held.set(client, kept);
   }
 
-  #mustWait(client: Client, message: Message): boolean {
+  #mustWait(client: Client, message: Message, bytes: number): boolean {
     const user = client.login.rights[0]?.user;
     if (user === undefined) return false;
     const { guard, lookups, takeNewGroup } = this.#environment;
@@ -111,6 +121,7 @@ export class Pacing {
       const parts = message.kind === "bundle" ? message.parts : [message];
       if (parts.some((part) => awaitsActor(this.#environment, client, groups.get(part.group.key), part))) return true;
     }
+    if (hasEvents && isBuilt === undefined && this.#awaitsReview(client, message, bytes, keys)) return true;
     const turn = this.#turns.get(client);
     if (lookups !== undefined && keys.some((key) => guard.covers(key) && turn?.includes(key) !== true)) {
       this.#needsTurn.add(client);
@@ -128,6 +139,20 @@ export class Pacing {
     }
     for (const key of keys) guard.showAccepted(key, groups.get(key));
     return false;
+  }
+
+  #awaitsReview(client: Client, message: Message, bytes: number, keys: readonly string[]): boolean {
+    if (reviewed.has(message)) return reviewed.get(message) === false;
+    const { budgets } = this.#environment.guard;
+    const reviews = keys.flatMap((key) => budgets?.review(userOf(client, key), bytes, () => [key]) ?? []);
+    if (reviews.length === 0) return false;
+    reviewed.set(message, false);
+    void Promise.all(reviews).finally(() => {
+      // One review serves all that have waited for it.
+      for (const held of this.heldOf(client)) reviewed.set(held.message, true);
+      this.#environment.serve(client);
+    });
+    return true;
   }
 
   #awaitsRoom(client: Client, message: Message, now: number): boolean {

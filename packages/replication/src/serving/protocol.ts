@@ -258,6 +258,11 @@ export class ClientProtocol implements Serving {
     this.#deferred.clear();
   }
 
+  /** Passes the held messages to the limits again, without waiting for {@link pace}. */
+  proceedHeld(): void {
+    for (const client of this.#pacing.clients) this.proceed(client);
+  }
+
   #defers(client: Client, key: string): boolean {
     const [user, { budgets }] = [client.login.rights[0]?.user, this.#effects.guard];
     const may = user && budgets?.mayRespond(user, client, key);

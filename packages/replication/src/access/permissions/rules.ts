@@ -22,7 +22,7 @@ export interface Budget {
   readonly watchersMax?: number | undefined;
   /** The bytes of results that are kept for idempotency keys. Default: as `bytesMax`. */
   readonly keptBytesMax?: number | undefined;
-  /** The part of one server's time that the user's requests may take while other users are active, up to 1. Default 1/8. */
+  /** The part of one server's time that the user's requests may take while other users wait, up to 1. Default 1/8. */
   readonly timeShareMax?: number | undefined;
 }
 

@@ -1,6 +1,5 @@
 // Keeps the usage of each account, and holds it to its budget.
 import { type AnyNestableType, Growth, onlyRemoves, rebaserOf } from "@coppice/crdt";
-import type { SharedJournal } from "@coppice/storage/fleet";
 import type { AccessControl } from "../../access/access-control.ts";
 import { eventsOf } from "../../core/events/run-parts.ts";
 import type { Run } from "../../core/events/run.ts";
@@ -24,6 +23,7 @@ import { LinkMemory, encodedBytes } from "./link-memory.ts";
 import { MemoryGuard } from "./memory-guard.ts";
 import { PresenceMemory } from "./presence-memory.ts";
 import { TimeShares } from "./time-shares.ts";
+import { UsageReviews, type UsageReviewsEnvironment } from "./usage-reviews.ts";
 import { EXPANSION_MAX, deltaMemory, isAutomerge, isYjs, yjsMemory } from "./write-memory.ts";
 
 const GROUPS_MAX = 250_000;
@@ -56,7 +56,7 @@ export type DocumentBytes = "yjs" | "yjs-vector" | "automerge";
 export interface AccountsEnvironment {
   readonly access: AccessControl;
   readonly guard: WriteGuard;
-  readonly fleet: { readonly journal: SharedJournal } | undefined;
+  readonly fleet: UsageReviewsEnvironment["fleet"];
 }
 
 interface Usage extends Pick<Account, "bytes" | "groups" | "connections" | "watchers"> {
@@ -75,7 +75,8 @@ export class Accounts implements Budgets {
   readonly #linkMemory = new LinkMemory((client) => this.#clientOf(client.id) === client);
   readonly #presence = new PresenceMemory();
   readonly #waitingBytes = new Map<string, number>();
-  readonly #time = new TimeShares();
+  readonly #time = new TimeShares(() => clientsOf(this.#driver.core)?.proceedHeld());
+  readonly #reviews: UsageReviews;
   readonly #links = new Map<PeerId, Set<Account>>();
   readonly #imports: Imports;
   #noticedAt = -Infinity;
@@ -86,6 +87,8 @@ export class Accounts implements Budgets {
     this.#imports = new Imports(driver, () => this);
     this.memory = new MemoryGuard(driver.core);
     this.ledger = new Ledger(driver, environment.fleet?.journal, (account, key) => this.#recount(account, key, false));
+    const recount = (account: Account, key: string): number => this.#measure(account, key);
+    this.#reviews = new UsageReviews(driver, { ledger: this.ledger, fleet: environment.fleet, recount });
   }
 
   #bytesMax({ budget }: User): number {
@@ -224,7 +227,8 @@ export class Accounts implements Budgets {
     }
     this.ledger.touch(account, true);
     if (lack() === undefined) return undefined;
-    this.ledger.searchDeleted(account);
+    // The write is larger than its route has expected. The review serves the next attempt.
+    if (!this.#reviews.isRecent(account)) void this.review(user, bytes, () => [engine.key]);
     const reason = `the account would exceed its budget of ${lack()}; delete data to make room`;
     // A write that waited would hold up the deletions behind it. Only built-in types can set it aside.
     if (isBuiltIn(engine.type)) return { cause: "invalid", reason };
@@ -234,6 +238,24 @@ export class Accounts implements Budgets {
       reason,
       bytesMax: bytesMax > 0 && bytesMax < engine.bytes + bytes ? bytesMax : undefined,
     };
+  }
+
+  review(user: User, bytes: number, keysOf: () => readonly string[]): Promise<void> | undefined {
+    const account = this.ledger.of(user.id);
+    const lacksBytes = account.bytes + bytes > this.#bytesMax(user);
+    if (!lacksBytes && account.groups < groupsMax(user)) return undefined;
+    const mayBeRefused = keysOf().some((key) => lacksBytes || !account.shares.has(key));
+    return mayBeRefused ? this.#reviews.review(account, lacksBytes) : undefined;
+  }
+
+  /** Recounts a share by the exact size of its group. Returns the number of bytes that were encoded for that. */
+  #measure(account: Account, key: string): number {
+    const engine = this.#driver.core.groups.get(key)?.engine;
+    if (engine?.hasUnknownType === true) return 0;
+    let encoded = 0;
+    if (engine !== undefined) this.#environment.guard.sizes.measure(engine, (bytes) => (encoded = bytes));
+    this.#recount(account, key, true);
+    return encoded;
   }
 
   /** Overwrites and other people's deletions may have made a group smaller than a share of it. */
@@ -305,6 +327,10 @@ export class Accounts implements Budgets {
     return this.#linkMemory.mayDownload(this.ledger.of(user.id), client, bytes);
   }
 
+  request(user: User): void {
+    this.#time.request(user, this.ledger.of(user.id));
+  }
+
   mustWait(user: User): boolean {
     return this.#time.mustWait(user, this.ledger.of(user.id));
   }
@@ -330,6 +356,7 @@ export class Accounts implements Budgets {
   mayWork(user: User): boolean {
     this.#time.end();
     if (this.mustWait(user)) return false;
+    this.request(user);
     this.work(user);
     return true;
   }

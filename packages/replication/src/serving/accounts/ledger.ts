@@ -9,8 +9,6 @@ const SYNC_MS = 1000;
 /** Small changes wait so long. */
 const UNSAVED_MS = 5 * 60_000;
 const WAIT_MS = 2000;
-/** One sync looks up so many groups, of all accounts together. */
-const SEARCHED_MAX = 2000;
 
 export class Ledger {
   readonly accounts: Map<string, Account> = new Map();
@@ -22,8 +20,6 @@ export class Ledger {
   readonly #recent = new Set<Account>();
   readonly #urgent = new Set<Account>();
   readonly #reads = new WeakMap<Account, Promise<void>>();
-  /** The groups that are still to be looked up for accounts at their limit. */
-  readonly #searches = new Map<Account, string[]>();
   #syncing: Promise<void> | undefined;
   #syncedAt = performance.now();
   #isFailing = false;
@@ -74,28 +70,9 @@ export class Ledger {
     if (isUrgent) this.#urgent.add(account);
   }
 
-  /** Begins to free the shares of groups that were deleted on other servers, or before this one started. */
-  searchDeleted(account: Account): void {
-    if (!this.#isShared || this.#searches.has(account)) return;
-    const keys = [...account.shares.keys()].filter((key) => !key.startsWith(" "));
-    this.#searches.set(account, keys);
-  }
-
-  async #search(): Promise<void> {
-    const { groups } = this.#driver.core;
-    const count = Math.ceil(SEARCHED_MAX / this.#searches.size);
-    const shares: { account: Account; key: string; bytes: number }[] = [];
-    for (const [account, keys] of this.#searches) {
-      for (const key of keys.splice(0, count)) shares.push({ account, key, bytes: account.shares.get(key) ?? 0 });
-      if (keys.length === 0) this.#searches.delete(account);
-    }
-    const deleted = new Set(await this.#store.findDeleted?.([...new Set(shares.map(({ key }) => key))]));
-    for (const { account, key, bytes } of shares) {
-      // This server may have created the group again, and not stored it yet.
-      if (!deleted.has(key) || (groups.view(key)?.phase ?? "deleted") !== "deleted") continue;
-      account.add(key, -bytes);
-      this.touch(account, true);
-    }
+  /** In a fleet, exchanges the usage of an account with the database now. */
+  async refresh(account: Account): Promise<void> {
+    if (this.#isShared) await this.#store.sync([account], []);
   }
 
   async #sync(isLast: boolean): Promise<void> {
@@ -105,7 +82,7 @@ export class Ledger {
     for (const account of this.#recent) {
       if (due.has(account) || (!isLast && now - account.savedAt < UNSAVED_MS)) continue;
       if (account.unsaved.size > 0) due.add(account);
-      else if (account.connections + account.watchers === 0 && !this.#searches.has(account)) {
+      else if (account.connections + account.watchers === 0) {
         this.#recent.delete(account);
         if (this.#isShared || account.shares.size + account.created === 0) this.accounts.delete(account.id);
       }
@@ -113,7 +90,6 @@ export class Ledger {
     for (const account of due) for (const key of account.unsaved.keys()) this.#recount(account, key);
     try {
       await this.#store.sync([...due], this.accounts.values());
-      if (!isLast && this.#searches.size > 0) await this.#search();
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing)

@@ -5,21 +5,27 @@ import { TimeShares } from "./time-shares.ts";
 
 /** A clock that only the test moves. The process has a core for `running` of the time. */
 function start(running = 1) {
-  let now = 0;
+  let [now, busy] = [1, 0];
   const spies = [
+    vi
+      .spyOn(performance, "eventLoopUtilization")
+      .mockImplementation(() => ({ idle: now - busy, active: busy, utilization: busy / now })),
     vi.spyOn(performance, "now").mockImplementation(() => now),
     vi
       .spyOn(process, "cpuUsage")
       .mockImplementation((former) => ({ user: now * running * 1000 - (former?.user ?? 0), system: 0 })),
   ];
   onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
-  const shares = new TimeShares();
+  const onFree = vi.fn<() => void>();
+  const shares = new TimeShares(onFree);
   const userOf = (id: string, budget?: Budget) => {
     const who = [{ id, budget }, new Account(id)] as const;
     return {
       work(ms: number): void {
+        shares.request(...who);
         shares.beginTask(...who);
         now += ms;
+        busy += ms;
         shares.end();
       },
       mustWait: () => shares.mustWait(...who),
@@ -36,7 +42,7 @@ function start(running = 1) {
     }
     return steps / 1000;
   };
-  return { userOf, partOf, pass: (ms: number) => void (now += ms) };
+  return { onFree, userOf, partOf, pass: (ms: number) => void (now += ms) };
 }
 
 test("an account gets all the time alone, and its share beside another", () => {
@@ -48,6 +54,37 @@ test("an account gets all the time alone, and its share beside another", () => {
   expect(partOf(userOf("backend", { timeShareMax: 1 }), ann)).toBe(1);
   pass(10_000);
   expect(partOf(bob)).toBe(1);
+});
+
+test.each([
+  [5000, 0.99, 1],
+  [1000, 0.95, 1],
+  [200, 0.85, 1],
+  [10, 0.12, 0.14],
+])("beside a request every %i ms, a busy account gets from %f to %f of the time", (everyMs, least, most) => {
+  const { userOf, pass } = start();
+  const [bob, ann] = [userOf("bob"), userOf("ann")];
+  bob.work(600);
+  let worked = 0;
+  for (let ms = 0; ms < 10_000; ms += 5) {
+    if (ms % everyMs === 0) ann.work(0);
+    if (bob.mustWait()) pass(5);
+    else bob.work(((worked += 5), 5));
+  }
+  expect(worked / 10_000).toBeGreaterThanOrEqual(least);
+  expect(worked / 10_000).toBeLessThanOrEqual(most);
+});
+
+test("a request keeps its precedence while the server is busy, and loses it once the server is idle", async () => {
+  const { userOf, pass, onFree } = start();
+  const [bob, ann] = [userOf("bob"), userOf("ann")];
+  bob.work(600);
+  ann.work(0);
+  bob.work(900);
+  expect(bob.mustWait()).toBe(true);
+  pass(60);
+  expect(bob.mustWait()).toBe(false);
+  await new Promise<void>((resolve) => void onFree.mockImplementation(resolve));
 });
 
 test("with a tenth of a core, the burst takes ten times as long and the share is the same", () => {
@@ -69,6 +106,7 @@ test("waiting requests go on in order, each once the one before is paid for", as
   const turns = [1, 2].map((number) => bob.turn()?.then(() => (served.push(number), bob.work(500))));
   expect(ann.turn()).toBeUndefined();
   pass(2000);
+  ann.work(0);
   await turns[0];
   await new Promise(setImmediate);
   expect(served).toEqual([1]);

@@ -8,7 +8,20 @@ const SHARE_MAX = 1 / 8;
 const BURST_MS = 500;
 /** The wait for it to be repaid stays below the default timeout of a write. */
 const DEBT_MS_MAX = 1000;
-/** How long an account counts as active after its last work. */
+/** Time that nobody else has wanted is not owed, except for this much, which lets the next other request go first. */
+const UNCONTESTED_DEBT_MS = 10;
+/**
+ * A request reserves the server until the event loop has been idle for this long. That covers its commit, and the pause
+ * before a request that follows from its answer.
+ */
+const RESERVED_MS = 25;
+/** The reservations of frequent requests add up to this, so that one slow commit does not end them. */
+const RESERVED_MS_MAX = 250;
+/** A request adds at most this multiple of the time since the last one, so those that arrive together count once. */
+const RESERVED_GROWTH = 4;
+/** A reservation ends after this time even if the event loop is never idle. */
+const BUSY_MS_MAX = 2000;
+/** For so long after another account's request, a busy account begins only one request in each turn of the event loop. */
 const ACTIVE_MS = 10_000;
 /** Shorter work is not checked against the CPU time, which takes a system call. */
 const BRIEF_MS = 1;
@@ -17,6 +30,7 @@ const READING_MS = 20;
 const SPEED_WINDOW_MS = 1000;
 const SPEED_MIN = 1 / 32;
 const LOOK_MS = 50;
+const LOOK_MS_MIN = 5;
 
 interface Credit {
   ms: number;
@@ -25,9 +39,11 @@ interface Credit {
   readonly waiting: (() => void)[];
 }
 
-interface Activity {
+interface Reservation {
   readonly account: Account;
   readonly at: number;
+  /** By {@link idleMs}. */
+  readonly until: number;
 }
 
 interface Reading {
@@ -44,16 +60,23 @@ interface Work {
   readonly reading: Reading;
 }
 
-/** An account is held to its share only while another is active that has most of its credit. */
+/** An account is held to its share only while another, which has most of its credit, waits for the server. */
 export class TimeShares {
   readonly #credits = new WeakMap<Account, Credit>();
-  /** The last two accounts that have worked with most of their credit left. */
-  #latest: Activity | undefined;
-  #before: Activity | undefined;
+  /** The last two accounts that have made a request with most of their credit left. */
+  #latest: Reservation | undefined;
+  #before: Reservation | undefined;
   #work: Work | undefined;
   /** The part of a core that the process has got lately. Credit is CPU time, so a busy machine does not shorten the burst. */
   #speed = 1;
   #reading: Reading | undefined;
+  readonly #onFree: () => void;
+  #freeing: NodeJS.Timeout | undefined;
+
+  /** @param onFree called when a reservation has ended for which an account had to wait */
+  constructor(onFree: () => void) {
+    this.#onFree = onFree;
+  }
 
   #creditOf(user: User, account: Account): Credit {
     const now = performance.now();
@@ -65,13 +88,43 @@ export class TimeShares {
     return credit;
   }
 
-  #isContested(account: Account): boolean {
-    const other = this.#latest?.account === account ? this.#before : this.#latest;
-    return other !== undefined && performance.now() - other.at < ACTIVE_MS;
+  #isLight(user: User, account: Account): boolean {
+    return this.#creditOf(user, account).ms >= BURST_MS / 2;
+  }
+
+  /** Notes a request or message whose sender waits for its effect. */
+  request(user: User, account: Account): void {
+    if (!this.#isLight(user, account)) return;
+    const [at, idle, latest] = [performance.now(), idleMs(), this.#latest];
+    const added = Math.min(RESERVED_MS, RESERVED_GROWTH * (at - (latest?.at ?? 0)));
+    const ms = Math.max(RESERVED_MS, (latest?.until ?? 0) - idle + added);
+    if (latest?.account !== account) this.#before = latest;
+    this.#latest = { account, at, until: idle + Math.min(ms, RESERVED_MS_MAX) };
+  }
+
+  #otherThan(account: Account): Reservation | undefined {
+    return this.#latest?.account === account ? this.#before : this.#latest;
+  }
+
+  /** How much longer the server is reserved for other accounts. */
+  #reservedMs(account: Account): number {
+    const other = this.#otherThan(account);
+    return other === undefined || performance.now() - other.at > BUSY_MS_MAX ? 0 : other.until - idleMs();
   }
 
   mustWait(user: User, account: Account): boolean {
-    return this.#isContested(account) && this.#creditOf(user, account).ms < 0;
+    if (this.#creditOf(user, account).ms >= 0 || this.#reservedMs(account) <= 0) return false;
+    const look = (): void => {
+      this.#freeing = undefined;
+      if (this.#reservedMs(account) <= 0) this.#onFree();
+      else this.mustWait(user, account);
+    };
+    if (this.#freeing === undefined) this.#freeing = this.#later(account, look);
+    return true;
+  }
+
+  #later(account: Account, look: () => void): NodeJS.Timeout {
+    return setTimeout(look, Math.max(LOOK_MS_MIN, Math.min(LOOK_MS, Math.ceil(this.#reservedMs(account))))).unref();
   }
 
   /** Charges an account for the running callback and the promises that continue it, or until other work begins. */
@@ -103,11 +156,9 @@ export class TimeShares {
 
   #charge(user: User, account: Account, ms: number): void {
     const credit = this.#creditOf(user, account);
-    // Time that nobody else has wanted is not owed.
-    credit.ms = Math.max(credit.ms - ms, this.#isContested(account) ? -DEBT_MS_MAX * this.#speed : 0);
-    if (credit.ms < BURST_MS / 2) return;
-    if (this.#latest?.account !== account) this.#before = this.#latest;
-    this.#latest = { account, at: credit.at };
+    const isOwed = credit.ms < ms && this.#reservedMs(account) > 0;
+    const least = isOwed ? -DEBT_MS_MAX * this.#speed : Math.min(credit.ms, -UNCONTESTED_DEBT_MS * this.#speed);
+    credit.ms = Math.max(credit.ms - ms, least);
   }
 
   /** How many requests wait in {@link turn}. */
@@ -117,16 +168,23 @@ export class TimeShares {
 
   /** Undefined if a request may begin now. Those that wait go one in each turn of the event loop, which is then charged. */
   turn(user: User, account: Account): Promise<void> | undefined {
-    if (this.waiting(account) === 0 && !this.mustWait(user, account)) return undefined;
+    this.request(user, account);
+    const isAlone = performance.now() - (this.#otherThan(account)?.at ?? -Infinity) > ACTIVE_MS;
+    if (this.waiting(account) === 0 && (isAlone || this.#creditOf(user, account).ms >= 0)) return undefined;
     const { waiting } = this.#creditOf(user, account);
     const next = (): void => {
-      if (this.mustWait(user, account)) return void setTimeout(next, LOOK_MS).unref();
+      if (this.mustWait(user, account)) return void this.#later(account, next);
       waiting.shift()?.();
       if (waiting.length > 0) setImmediate(next);
     };
     if (waiting.length === 0) setImmediate(next);
     return new Promise((resolve) => waiting.push(resolve));
   }
+}
+
+/** How long the event loop has had nothing to do. Where a runtime does not measure that, all time counts. */
+function idleMs(): number {
+  return performance.eventLoopUtilization?.().idle || performance.now();
 }
 
 function millisecondsOf({ user, system }: NodeJS.CpuUsage): number {

@@ -15,8 +15,6 @@ export interface UsageStore {
   readAll(): Promise<Stored>;
   /** Stores the changes of some accounts, and takes those of other servers. */
   sync(due: readonly Account[], all: Iterable<Account>): Promise<void>;
-  /** In a fleet: which of these groups are deleted. A server's directory has only the groups that it follows. */
-  findDeleted?(keys: readonly string[]): Promise<string[]>;
 }
 
 function encode(accounts: Stored): Uint8Array {
@@ -79,7 +77,7 @@ export function usageInFleet(journal: SharedJournal): UsageStore {
     const read = async (): Promise<Shares> => decode(await journal.readKept(KIND, name))[0]?.[1] ?? [];
     if (account.unsaved.size === 0) return account.adopt(await read());
     const claim = { kind: `${KIND}-lock`, name, owner: bytesToHex(randomBytes(12)), lifetimeMs: CLAIM_MS };
-    if ((await journal.claim(claim)) !== "claimed") return;
+    if ((await journal.claim(claim)) !== "claimed") return account.adopt(await read());
     try {
       // A failed `keep` may have taken effect. Its changes are dropped, because counting them twice would refuse honest writes.
       const shares = withChanges(await read(), takeChanges(account));
@@ -89,17 +87,20 @@ export function usageInFleet(journal: SharedJournal): UsageStore {
       await journal.release(claim);
     }
   };
+  // A read that overlapped a save of its account would lack the changes that are being saved.
+  const syncs = new WeakMap<Account, Promise<void>>();
+  const syncInTurn = (account: Account): Promise<void> => {
+    const begin = (): Promise<void> => syncOne(account);
+    const syncing = syncs.get(account)?.then(begin, begin) ?? begin();
+    syncs.set(account, syncing);
+    return syncing;
+  };
   return {
     readAll: () => Promise.resolve([]),
-    async findDeleted(keys) {
-      // No entry follows this position, so only the rows are read.
-      const rows = await journal.read(keys.map((key) => ({ key, after: Number.MAX_SAFE_INTEGER })));
-      return rows.filter(({ epoch }) => epoch % 2 === 0).map(({ key }) => key);
-    },
     async sync(due) {
       const waiting = due.values();
       const work = async (): Promise<void> => {
-        for (const account of waiting) await syncOne(account);
+        for (const account of waiting) await syncInTurn(account);
       };
       const results = await Promise.allSettled(Array.from({ length: CONCURRENT_MAX }, work));
       for (const result of results) if (result.status === "rejected") throw result.reason;

@@ -35,7 +35,9 @@ export function peerMetadata(nodeId: string): PeerMetadata {
   return { storageId: storageId.join("-"), isEphemeral: false };
 }
 
-/** What sessions share. */
+/** What sessions share. */ /** A message may be compressed, so its changes are assumed to be up to this many times as large. */
+const INFLATION = 16;
+
 export interface AutomergeEnvironment extends Pick<RouteContext, "node" | "userWrites" | "fleet" | "budgets"> {
   readonly rooms: Rooms<AutomergeRoom>;
   readonly metadata: PeerMetadata;
@@ -112,6 +114,8 @@ export class AutomergeSession {
   async run(): Promise<void> {
     this.#socket.listen({
       message: (bytes) => this.#guarded(() => this.#receive(readRepoMessage(bytes))),
+      review: (bytes) =>
+        this.#environment.userWrites.review(this.#grant.user, INFLATION * bytes.length, () => this.#groupIn(bytes)),
       drained: () => {
         for (const { room, client } of this.#desks.values()) room?.pump(client);
       },
@@ -161,6 +165,17 @@ export class AutomergeSession {
     desk.room?.leave(desk.client);
     this.#send({ type: "doc-unavailable", documentId, reason: code });
     (this.#closing ??= setTimeout(() => this.#socket.refuse(error), AFTER_REFUSAL_MS)).unref();
+  }
+
+  /** The group that a message may change. */
+  #groupIn(bytes: Buffer): GroupId | undefined {
+    try {
+      const message = readRepoMessage(bytes);
+      return message.type === "sync" ? this.#environment.groupOf(message.documentId) : undefined;
+    } catch {
+      // The message is refused when it is handled.
+      return undefined;
+    }
   }
 
   #receive(message: RepoMessage): void {

@@ -164,6 +164,8 @@ async function apply(
       return { digest, write };
     };
     try {
+      const review = context.userWrites.review(user, body.length, () => id);
+      if (review !== undefined) await review;
       return await context.userWrites.withRoom(id, body.length, signal, update);
     } finally {
       replica.close();

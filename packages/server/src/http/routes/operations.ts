@@ -250,6 +250,8 @@ async function perform(
       return mutate(context, replica, run, request, signal, author);
     };
     try {
+      const review = context.userWrites.review(author.grant.user, eventBytesMax(author.reply), () => id);
+      if (review !== undefined) await review;
       const bytes = Number(author.reply.request.headers["content-length"] ?? 0);
       return await context.userWrites.withRoom(id, bytes, signal, change);
     } catch (error) {
@@ -260,6 +262,11 @@ async function perform(
       replica.close();
     }
   });
+}
+
+/** An estimate from the size of the request. A short number in JSON can take nine bytes, and an event has metadata. */
+function eventBytesMax({ request }: FastifyReply): number {
+  return 3 * Number(request.headers["content-length"] ?? jsonBytes(request.body));
 }
 
 async function mutate(

@@ -105,6 +105,9 @@ async function serveEditor(
           }
         },
         skips: (message) => room.takesEcho(client, message),
+        // An update that begins with 0 only deletes.
+        review: (message) =>
+          userWrites.review(grant.user, message.length, () => (updateIn(message)?.[0] ? id : undefined)),
         prepares: (message, ready) => {
           const update = message.length > SMALL_MESSAGE_BYTES && client.mayWrite() ? updateIn(message) : undefined;
           return update !== undefined && userWrites.buildsAhead(grant.user, id, update, ready);

@@ -33,13 +33,15 @@ const HEADER_BYTES = 4;
 
 const HEARTBEAT_MS = 15_000;
 /** How often a socket looks whether its account has time again. */
-const LOOK_MS = 50;
+const LOOK_MS = 25;
 
 export interface SocketHandler {
   /** A throw ends nothing; handlers report by themselves. */
   message(data: Buffer, isBinary: boolean): void;
   /** Whether a message needs no handling. It then counts against no limit, so the handler must bound their number. */
   skips?(data: Buffer): boolean;
+  /** See `UserWrites.review`. The message and all later ones wait for the result. */
+  review?(data: Buffer): Promise<void> | undefined;
   /** Whether a message needs work over several turns first. If so, it and all later ones wait until `ready` is called. */
   prepares?(data: Buffer, ready: () => void): boolean;
   /** The peer has caught up: what it was not sent while `send` returned false can follow. */
@@ -69,6 +71,8 @@ export class GuardedSocket {
   /** Runs while the peer is ahead of its rate, or of its account's time. */
   #slowing: NodeJS.Timeout | undefined;
   #isPreparing = false;
+  /** How many of the held messages have waited for a review. */
+  #reviewed = 0;
   #isExcused = false;
   /** Whether anything was sent since the last message arrived. */
   #hasSent = false;
@@ -221,23 +225,37 @@ export class GuardedSocket {
       if (message === undefined) return;
       if (message.data !== prepared) {
         if (!this.#mayWork()) return this.#slow(LOOK_MS);
-        if (this.#prepares(message.data)) return;
+        if (this.#awaitsReview(message.data) || this.#prepares(message.data)) return;
       }
       this.#held.shift();
+      if (this.#reviewed > 0) this.#reviewed--;
       this.#handler.message(message.data, message.isBinary);
       if (!this.#isExcused) this.#count();
       this.#isExcused = false;
     }
   }
 
+  #awaitsReview(data: Buffer): boolean {
+    const review = this.#reviewed > 0 ? undefined : this.#handler?.review?.(data);
+    if (review === undefined) return false;
+    this.#isPreparing = true;
+    this.#socket.pause();
+    void review.finally(() => {
+      this.#reviewed = this.#held.length;
+      this.#proceed();
+    });
+    return true;
+  }
+
+  #proceed(prepared?: Buffer): void {
+    this.#isPreparing = false;
+    this.#heardAt = performance.now();
+    this.#handle(prepared);
+    this.#readOn();
+  }
+
   #prepares(data: Buffer): boolean {
-    const ready = (): void => {
-      this.#isPreparing = false;
-      this.#heardAt = performance.now();
-      this.#handle(data);
-      this.#readOn();
-    };
-    this.#isPreparing = this.#handler?.prepares?.(data, ready) === true;
+    this.#isPreparing = this.#handler?.prepares?.(data, () => this.#proceed(data)) === true;
     if (this.#isPreparing) this.#socket.pause();
     return this.#isPreparing;
   }
