@@ -85,6 +85,12 @@ const OPTIONS = [
   { decimal: "." },
 ];
 
+/** For these coercions 0.2.0 assumed JavaScript's format. The upgrade notes ask such programs to state it. */
+function formatFor(type, wrapper) {
+  if (/^(date as|piped date)/.test(type) || (type === "moved date" && wrapper === "list")) return { dateOrder: "mdy" };
+  return type === "piped number" || (type === "cents" && wrapper === "list") ? { decimal: "." } : {};
+}
+
 function randomOf(seed) {
   let state = Math.imul(seed, 0x9e3779b1);
   const next = () => ((state = Math.imul(state ^ (state >>> 15), 0x2c1b3c6d) + 0x297a2d39) >>> 0) / 2 ** 32;
@@ -133,6 +139,7 @@ export function programOf(seed) {
       // The one function for which the upgrade notes ask programs of 0.2.0 to set an option.
       ...(row === "omits" && { keepOmitted: true }),
       ...(chance(0.3) && pick(OPTIONS)),
+      ...formatFor(type, wrapper),
     },
   };
 }

@@ -22,7 +22,7 @@ const DAY_AND_NAME = /^(?<day>\d\d?)\.?[ -](?<name>[a-z]{3,9})\.?[ -](?<year>\d{
 const NAME_AND_DAY = /^(?<name>[a-z]{3,9})\.? (?<day>\d\d?),? (?<year>\d{4})(?<time>.*)$/i;
 const MONTHS = "january february march april may june july august september october november december".split(" ");
 const TIME = /^(?:T|,? )(\d\d?):([0-5]\d)(?::([0-5]\d)(?:[.,](\d+))?)?(?:\s?([AP])M)?\s?(\S*)$/i;
-const ORDER_REMEDY = 'set the option dateOrder to "dmy" or "mdy"';
+export const ORDER_REMEDY = 'set the option dateOrder to "dmy" or "mdy"';
 
 const unclear = (reason: string): Unclear => new Unclear(new Date(0), reason);
 

@@ -1,5 +1,6 @@
 /** The values that a cell may stand for, in the order in which they are offered to the schema. */
 import { isEqualValue, parseExactJson, valueFromJson } from "@coppice/crdt";
+import { readWord } from "./cell-boolean.ts";
 import { type DateOrder, type DateStyle, readDate, readEpoch } from "./cell-date.ts";
 import { type Decimal, readNumber } from "./cell-number.ts";
 import { type Convention, Unclear } from "./convention.ts";
@@ -11,8 +12,6 @@ export interface FileStyle extends DateStyle {
   presumedMarks: RegExp | undefined;
   /** The orders that any text so far shows, whether or not it is stored as a date. */
   readonly seenOrders: Set<DateOrder>;
-  /** Whether the first batch is the whole file, so that no later line can contradict what is presumed. */
-  isWhole: boolean;
 }
 
 /** Returns a value, an `Unclear`, or undefined if the cell is not written in this way. */
@@ -26,12 +25,7 @@ const ofText =
   (cell, field, style) =>
     typeof cell === "string" ? read(cell, field, style) : undefined;
 
-const BOOLEANS: ReadonlyMap<string, boolean> = new Map([
-  ...["true", "t", "yes", "y"].map((word) => [word, true] as const),
-  ...["false", "f", "no", "n"].map((word) => [word, false] as const),
-]);
-
-const readBoolean: Reading = ofText((text) => BOOLEANS.get(text.trim().toLowerCase()));
+const readBoolean: Reading = ofText(readWord);
 
 /** Separate from the words, so that a field for numbers and booleans keeps 1 a number. Data frames write 1.0. */
 const readBit: Reading = (cell) =>

@@ -41,7 +41,7 @@ describe("cells", () => {
     ["coerced numbers", z.coerce.number(), ["1.200", "2,5", "7"], [1200, 2.5, 7]],
     ["coerced numbers that are rounded", rounded, ["1.234", "2,5"], [1234, 3]],
     ["those with an option", rounded, ["1.234"], [1234], { decimal: "," }],
-    ["those in a list, which the schema reads", z.array(rounded), ["{1.234}"], [[1]], { decimal: "," }],
+    ["those in a list", z.array(rounded), ["{1.234}"], [[1234]], { decimal: "," }],
     ["coerced days that are moved", later, ["01/02/2026"], [new Date("2026-02-01T01:00Z")], { dateOrder: "dmy" }],
     ["coerced times that are moved", later, ["2026-01-31 18:00"], [ten], { timeZone: "Asia/Tokyo" }],
     ["coerced dates", z.coerce.date(), ["01/02/2026", "31/01/2026"], [new Date("2026-02-01"), new Date("2026-01-31")]],
@@ -68,8 +68,7 @@ describe("cells", () => {
       { timeZone: "Asia/Tokyo" },
     ],
     ["other words that are coerced", z.coerce.boolean(), ["x"], [true]],
-    ["a coerced number that the file leaves open", z.coerce.number(), ["1.200", "0x10"], [1.2, 16]],
-    ["a coerced day that the file leaves open", z.coerce.date(), ["01/02/2026"], [new Date("2026-01-02")]],
+    ["a number that only coercion reads", z.coerce.number(), ["0x10"], [16]],
     ["a coerced local time", z.coerce.date(), ["2026-01-31 10:00"], [new Date(2026, 0, 31, 10)]],
     [
       "coerced early milliseconds",
@@ -82,10 +81,17 @@ describe("cells", () => {
       z.coerce.date(),
       ["2026", "2026-01", "Jan 2026", "5-Jan-26", "Mon 1/5/2026", ten.toString(), "Sat Jan 31 10:00:00 +0000 2026"],
       [new Date("2026"), new Date("2026"), new Date(2026, 0), new Date(2026, 0, 5), new Date(2026, 0, 5), ten, ten],
+      { dateOrder: "mdy" },
     ],
-    ["dates as texts with the month first", isoText, ["01/02/2026"], [new Date(2026, 0, 2).toISOString()]],
-    ["dates that only count as filled", z.coerce.boolean(), ["01/02/26"], [true], { dateOrder: "dmy" }],
-    ["piped days", piped, ["01/02/2026"], [new Date(2026, 0, 2)], { dateOrder: "dmy" }],
+    [
+      "dates as texts with the month first",
+      isoText,
+      ["01/02/2026"],
+      [new Date(2026, 0, 2).toISOString()],
+      { dateOrder: "mdy" },
+    ],
+    ["dates that only count as filled", z.coerce.boolean(), ["01/02/26"], [true], { trustSchema: true }],
+    ["piped days", piped, ["01/02/2026"], [new Date("2026-02-01")], { dateOrder: "dmy" }],
     [
       "a trusted schema after a typing error",
       z.coerce.date(),
@@ -194,16 +200,10 @@ describe("cells", () => {
     },
   );
 
-  it("that become texts keep the month first", async () => {
-    const second = new Date(2026, 0, 2).toISOString();
-    expect(await read(column("01/02/2026", "01/13/2026", "13/01/2026"), isoText)).toContain(second);
-    expect(await read(column("01.02.2026"), isoText)).toEqual([second]);
-    expect(await read(column("01/02/2026", "13/01/2026"), isoText)).toEqual([second, "2026-01-13T00:00:00.000Z"]);
-    await using node = await createNode({});
-    const schema = z.object({ id: z.string(), v: isoText, other: z.date() });
-    const table = await openTable(node, defineTable({ name: "items", key: "id", schema }));
-    await importRows(table, new File(["id,v,other\na,01/02/2026,25.03.2026\n"], "items.csv"));
-    expect(table.get("a")?.v).toBe(second);
+  it("that become texts are not swapped without the option", async () => {
+    expect(await read(column("01/02/2026", "01/13/2026"), isoText)).toContain(new Date(2026, 0, 2).toISOString());
+    for (const cells of [["01/02/2026", "01/13/2026", "13/01/2026"], ["01.02.2026"], ["01/02/2026", "13/01/2026"]])
+      await expect(read(column(...cells), isoText)).rejects.toThrow("option dateOrder");
   });
 
   it("take their decimal mark from columns of numbers only", async () => {

@@ -284,14 +284,16 @@ export class CellValues {
       return put(given, cell, value);
     }
     const number = readings === FILLED ? this.#value(readings, 1, content, field) : undefined;
-    const remedy = number instanceof Unclear ? `; it ${number.reason}` : remedyFor(content, cell.refusal);
+    const remedy =
+      number instanceof Unclear ? `; it ${number.reason}` : remedyFor(content, cell.refusal, this.#empty !== undefined);
     throw cellError(cell, `: ${cell.refusal}${remedy}`);
   }
 
   /** Replaces the values that the schema accepts only by coercion, or hides with a fallback or a default. */
   #corrected(written: Row, given: Record<string, unknown>, cells: readonly Cell[], accepted: Row): Row {
     const probe = new RowProbe(given, (row) => this.#validate(row));
-    const context = { style: this.#style, isCsv: this.#empty !== undefined, probe, written };
+    const { schema } = this.#definition;
+    const context = { style: this.#style, isCsv: this.#empty !== undefined, probe, written, schema };
     const defaults = cells
       .filter(({ field, readings, reading }) => readings === EMPTY && reading === 0 && accepted[field] !== undefined)
       .map(({ field }) => ({ path: [field] }));
@@ -345,8 +347,8 @@ function cellError({ field, content, readings }: Cell, reason: string): CellErro
   return new CellError(subject + reason, field);
 }
 
-function remedyFor(content: unknown, refusal: string): string {
-  if (typeof content === "string" && /^(?:NA|N\/A|NaN|NULL|None|\\N)$/i.test(content)) {
+function remedyFor(content: unknown, refusal: string, isCsv: boolean): string {
+  if (isCsv && typeof content === "string" && /^(?:NA|N\/A|NaN|NULL|None|\\N)$/i.test(content)) {
     return `; if it means no value, set the option nullValue to ${JSON.stringify(content)}`;
   }
   return /\bdate\b/i.test(refusal) ? "; a date is written as 2026-01-31" : "";

@@ -5,7 +5,8 @@ import type { FileStyle } from "./cell-readings.ts";
 
 /** A date anywhere in a text, with any of the marks that JavaScript accepts. */
 const YEAR_LAST = /(?<![\d:/.-])([0-3]?\d)([-/. ]+)([0-3]?\d)\2(\d{4}|\d\d)(?![\d:])/g;
-const MONTH_NAME = /\b(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i;
+/** JavaScript looks at three letters, and so takes the Finnish November for March. */
+const MONTH_NAME = /\b(?:jan|feb|mar(?!ras)|apr|may|jun|jul|aug|sep|oct|nov|dec)/i;
 const CLOCK = /\d\d?:\d\d?[\d:.]*\s*(?:[AP]M)?\s*(?:UTC?|GMT)?(?:[+-]\d[\d:]*)?/i;
 
 function orderOf([, first, , second, year]: RegExpMatchArray): DateOrder | undefined {
@@ -38,9 +39,15 @@ export function isCoercible(text: string, field: string, style: FileStyle): bool
   return Number(first) === Number(second) || isMonthFirst(date, field, style);
 }
 
-function isMonthFirst(date: RegExpMatchArray, field: string, { orders, seenOrders, isWhole }: FileStyle): boolean {
+/** Whether a date has its day and month as numbers, and nothing shows that the month is first, as JavaScript assumes. */
+export function mayBeSwapped(text: string, field: string, style: FileStyle): boolean {
+  const [date] = text.replace(CLOCK, " ").matchAll(YEAR_LAST);
+  return date !== undefined && Number(date[1]) !== Number(date[3]) && !isMonthFirst(date, field, style);
+}
+
+function isMonthFirst(date: RegExpMatchArray, field: string, { orders, seenOrders }: FileStyle): boolean {
   if (orders.contradicts(field, "mdy")) return false;
-  const isPresumed = date[2]?.includes(".") === false && !seenOrders.has("dmy") && (isWhole || seenOrders.has("mdy"));
+  const isPresumed = date[2]?.includes(".") === false && !seenOrders.has("dmy") && seenOrders.has("mdy");
   const inferred = orders.trial(() => orders.choose(field, isPresumed ? "mdy" : undefined));
   return (orders.given ?? orderOf(date) ?? inferred) === "mdy";
 }

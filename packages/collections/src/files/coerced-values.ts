@@ -1,12 +1,16 @@
 /**
  * Finds the values of a row that a schema misreads by coercion or replaces with a fallback, as `z.coerce.boolean()` does with
- * "f" and `.catch(0)` with "5". What a schema parses itself, or the importer cannot read better, is left to the schema.
+ * "f" and `.catch(0)` with "5". What a program parses itself is left to it. A generic coercion never settles an
+ * ambiguous cell.
  */
 import { isEqualValue } from "@coppice/crdt";
 import { isRecord } from "../copy-of.ts";
+import { readTruth } from "./cell-boolean.ts";
+import { ORDER_REMEDY } from "./cell-date.ts";
 import { ABSENT, FILLED, type FileStyle, isReadingOf, readAs } from "./cell-readings.ts";
-import { isCoercible, isSpelledOut } from "./coerced-dates.ts";
+import { isCoercible, isSpelledOut, mayBeSwapped } from "./coerced-dates.ts";
 import { Convention, Unclear } from "./convention.ts";
+import { type Coercion, converterOf } from "./declared-coercion.ts";
 import type { Path, RowProbe } from "./row-probe.ts";
 
 /** A string, number or null that the schema has changed. */
@@ -26,6 +30,7 @@ export interface Correction {
 export interface LineContext {
   readonly style: FileStyle;
   readonly isCsv: boolean;
+  readonly schema: unknown;
   readonly probe: RowProbe;
   /** The values as the file has them. */
   readonly written: Readonly<Record<string, unknown>>;
@@ -36,6 +41,13 @@ const NONSENSE = (): void => {};
 
 const NO_DATE = new Unclear(new Date(0), "is not a date; a date is written as 2026-01-31");
 
+const NO_ORDER = new Unclear(
+  new Date(0),
+  `is not a date with a clear order of day and month: ${ORDER_REMEDY}, or write it as 2026-01-31`,
+);
+const NO_TRUTH =
+  "is neither true nor false: convert it with the option row, or in CSV set the option nullValue if it means no value";
+
 const HOUR_MS = 3_600_000;
 
 /** The corrections for a row, given the schema's output for it. The number of validations does not depend on its size. */
@@ -43,7 +55,72 @@ export function findCorrections(given: unknown, output: unknown, context: LineCo
   const found: Leaf[] = [];
   collect(given, output, [], found);
   const leaves = found.filter((leaf) => !isAsWritten(leaf, context.style));
-  if (leaves.length === 0) return [];
+  const corrections = new Map(leaves.length === 0 ? [] : byResults(leaves, context));
+  // A transform can make a misread value look as it is written.
+  const doubtful = new Set([...leaves, ...found.filter(({ result }) => typeof result === "string")]);
+  for (const [leaf, value] of byDeclarations([...doubtful], corrections, context)) corrections.set(leaf, value);
+  return Array.from(corrections, ([leaf, value]) => ({ path: leaf.path, value: located(leaf, value) }));
+}
+
+function converterAt({ path, content }: Leaf, { schema }: LineContext): ReturnType<typeof converterOf> {
+  return typeof content === "string" ? converterOf(schema, path, content) : undefined;
+}
+
+/** Finds the coercions that their results do not reveal, as behind `z.string()` or before a transform. */
+function byDeclarations(
+  leaves: readonly Leaf[],
+  known: ReadonlyMap<Leaf, unknown>,
+  context: LineContext,
+): Map<Leaf, unknown> {
+  const values = new Map<Leaf, unknown>();
+  const typed: Leaf[] = [];
+  for (const leaf of leaves) {
+    const coercion = leaf.content === "" ? undefined : converterAt(leaf, context);
+    if (typeof coercion !== "object" || (known.has(leaf) && coercion.to !== "boolean")) continue;
+    const value = meantBy(leaf, coercion.to, context.style);
+    if (value === undefined) continue;
+    values.set(leaf, value instanceof Unclear ? new Unclear(leaf.content, value.reason) : value);
+    if (!(value instanceof Unclear) && !coercion.needsText) typed.push(leaf);
+  }
+  const accepted = context.probe.results(typed, (leaf) => values.get(leaf));
+  for (const [leaf, value] of values) {
+    if (value instanceof Unclear || accepted.has(leaf)) continue;
+    // The text that JavaScript coerces to this value.
+    values.set(leaf, value instanceof Date ? value.toISOString() : typeof value === "number" ? String(value) : "");
+  }
+  return values;
+}
+
+/** The value of a text that coercion would misread, or an `Unclear`. Undefined if coercion may have the text. */
+function meantBy(leaf: Leaf, to: Coercion["to"], style: FileStyle): unknown {
+  const [text, field] = [String(leaf.content).trim(), fieldOf(leaf)];
+  if (to === "boolean") return readTruth(text) === true ? undefined : (readTruth(text) ?? new Unclear(text, NO_TRUTH));
+  if (to === "number") {
+    const reading = readAs(0, text, field, style) ?? againstDecimal(text, style);
+    return reading === Number(text) ? undefined : reading;
+  }
+  if (!mayBeSwapped(text, field, style) || Number.isNaN(Date.parse(text))) return undefined;
+  // Only the option swaps such a date, because one mistyped line can decide what is inferred.
+  return (style.orders.given && readAs(new Date(0), text, field, style)) ?? NO_ORDER;
+}
+
+function againstDecimal(text: string, { decimals }: FileStyle): Unclear | undefined {
+  if (decimals.given !== "," || !text.includes(".") || Number.isNaN(Number(text))) return undefined;
+  return new Unclear(Number(text), 'has a decimal point, but the option decimal is ","');
+}
+
+/** Finds the texts that are true only because a schema of any library takes all that is not empty for true. */
+function ofTruths(blind: readonly Leaf[], context: LineContext): [Leaf, unknown][] {
+  const texts = blind.filter(
+    (leaf) => leaf.result === true && typeof leaf.content === "string" && converterAt(leaf, context) === undefined,
+  );
+  return [...context.probe.results(texts, () => Number.NaN)].flatMap(([leaf, result]): [Leaf, unknown][] => {
+    const value = result === false ? meantBy(leaf, "boolean", context.style) : undefined;
+    return value === undefined ? [] : [[leaf, value]];
+  });
+}
+
+function byResults(leaves: readonly Leaf[], context: LineContext): [Leaf, unknown][] {
   const isBlind = keepsResult(leaves, () => NONSENSE, context);
   const nulls = leaves.filter(({ content }) => content === null);
   const filled = leaves.filter(({ content }) => content !== null);
@@ -52,12 +129,12 @@ export function findCorrections(given: unknown, output: unknown, context: LineCo
   const parsed = filled.filter(
     (leaf) => !hidden.has(leaf) && (isCell(leaf) ? coerced(leaf) !== NONSENSE : isPlainCoercion(leaf)),
   );
-  const corrections = [
+  return [
     ...ofNulls(nulls, isBlind, context),
     ...ofFallbacks([...hidden], context),
+    ...ofTruths([...hidden], context),
     ...ofCoercions(parsed, context),
   ];
-  return corrections.map(([leaf, value]) => ({ path: leaf.path, value: located(leaf, value) }));
 }
 
 function collect(value: unknown, result: unknown, path: Path, leaves: Leaf[]): void {
@@ -140,7 +217,7 @@ function ofFallbacks(leaves: readonly Leaf[], { style, isCsv, probe }: LineConte
   return chosen;
 }
 
-/** JavaScript's reading of a number or date stands, unless the options or the file show another. */
+/** JavaScript's reading of a number or date stands, unless it is a guess, or the options or the file show another. */
 function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unknown][] {
   const { probe } = context;
   const offers = new Map<Leaf, unknown>();
@@ -157,7 +234,7 @@ function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unkn
     (leaf) => typeof leaf.content === "string" && offers.get(leaf) instanceof Unclear,
   );
   const coercing = keepsResult(guesses, ({ content }) => Object(content), context);
-  for (const leaf of guesses) if (!coercing.has(leaf)) offers.delete(leaf);
+  for (const leaf of guesses) if (!coercing.has(leaf) || converterAt(leaf, context) === "own") offers.delete(leaf);
 
   const results = probe.results([...offers.keys()], (leaf) => exampleOf(offers.get(leaf)));
   const refused = [...offers.keys()].filter((leaf) => !results.has(leaf));
@@ -165,7 +242,13 @@ function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unkn
   const taken = [...results].filter(([leaf, result]) => kindOf(result) === kindOf(leaf.result));
   return [
     ...taken.map(([leaf]): [Leaf, unknown] => [leaf, offers.get(leaf)]),
-    ...misread.map((leaf): [Leaf, unknown] => [leaf, new Unclear(coerced(leaf), "is accepted only if it is misread")]),
+    ...misread.map((leaf): [Leaf, unknown] => {
+      const offer = offers.get(leaf);
+      return [
+        leaf,
+        new Unclear(coerced(leaf), offer instanceof Unclear ? offer.reason : "is accepted only if it is misread"),
+      ];
+    }),
   ];
 }
 
@@ -180,11 +263,9 @@ function betterReading(leaf: Leaf, { style, written }: LineContext): unknown {
   const field = fieldOf(leaf);
   const reading = readAs(result, content, field, style);
   if (reading !== undefined && !(reading instanceof Unclear)) return reading;
-  if (!(result instanceof Date)) {
-    if (reading === undefined) return /^[+-]?\d{16,}$/.test(text) ? notOfKind(leaf) : undefined;
-    if (!style.isWhole) return reading;
-    return style.decimals.trial(() => readAs(result, content, field, { ...style, presumedMarks: /\./ }));
-  }
+  if (!(result instanceof Date))
+    return reading ?? (/^[+-]?\d{16,}$/.test(text) ? notOfKind(leaf) : againstDecimal(text, style));
+  if (mayBeSwapped(text, field, style)) return reading ?? NO_ORDER;
   if (reading === undefined && isSpelledOut(text) && (isCell(leaf) || /\b(?:GMT|UTC)\b/.test(text))) return undefined;
   if (Number.isFinite(Number(text)) || !isCoercible(text, field, style)) return reading ?? NO_DATE;
   // A day is midnight UTC, as the unambiguous days of its column are.

@@ -72,13 +72,27 @@ function isAlike(left: string, right: string): boolean {
   return left.toLowerCase() === right.toLowerCase();
 }
 
-export function columnsOf({ cells, line }: Cells, fields: readonly string[]): readonly string[] {
+/** The first of `name`, `name_2`, `name_3` and so on that is not in `taken`, which maps names to their last number. */
+export function freeName(name: string, taken: Map<string, number>): string {
+  let [free, number] = [name, taken.get(name) ?? 1];
+  while (taken.has(free)) free = `${name}_${++number}`;
+  taken.set(free, 1).set(name, number);
+  return free;
+}
+
+export function columnsOf({ cells, line }: Cells, { fields, wanted }: HeaderNames): readonly string[] {
   const names = cells.map((cell) => unescapeCell(fields.includes(cell) ? cell : cell.trim()));
   const unnamed = fields.filter((field) => !names.includes(field));
   const columns = names.map((name) =>
     fields.includes(name) ? name : (unnamed.find((field) => isAlike(field, name)) ?? name),
   );
-  const twice = columns.find((name, index) => name !== "" && columns.indexOf(name) !== index);
-  if (twice !== undefined) throw new CsvTrouble(`two columns are named ${JSON.stringify(twice)}`, line);
-  return columns;
+  const taken = new Map(columns.map((name) => [name, 1]));
+  return columns.map((name, index) => {
+    if (name === "" || columns.indexOf(name) === index) return name;
+    if (wanted === undefined) return freeName(name, taken);
+    throw new CsvTrouble(
+      `two columns are named ${JSON.stringify(name)}: rename one, or choose with the option row`,
+      line,
+    );
+  });
 }

@@ -52,8 +52,8 @@ const OPTIONS: OptionNames<ExportOptions<never, never>> = {
 };
 
 /**
- * Writes the current rows of a table to a file, as JSON Lines, which preserves every value, or as CSV. The file appears
- * only once it is complete. Resolves to the number of rows.
+ * Writes the current rows of a table to a file, as JSON Lines or a JSON array, which preserve every value, or as CSV.
+ * The file appears only once it is complete. Resolves to the number of rows.
  *
  * @param target a file path, or a stream, which is closed at the end
  */
@@ -66,10 +66,11 @@ export async function exportRows<Row, Input, Key, Fields extends StructFields, I
   const { range, signal } = options;
   checkCsvOptions(options);
   const name = target instanceof WritableStream ? "the stream" : String(target);
-  const isCsv = formatOf(name, options.format) === "csv";
+  const format = formatOf(name, options.format);
   const rows = [...table.rows(range)] as AnyRow[];
   const { definition } = table as unknown as OpenTable;
-  const lines = isCsv ? csvLines(rows, definition.keyFields, name, options) : jsonLines(rows);
+  const lines =
+    format === "csv" ? csvLines(rows, definition.keyFields, name, options) : jsonLines(rows, format === "json");
   const chunks = inTurns(lines, rows.length, options);
   if (target instanceof WritableStream) await pour(chunks, target);
   else await writeFile(target, chunks, signal);
@@ -81,8 +82,11 @@ type AnyOptions = Pick<
   "columns" | "delimiter" | "decimal" | "nullValue" | "onProgress" | "signal"
 >;
 
-function* jsonLines(rows: readonly AnyRow[]): Generator<string, undefined> {
-  for (const row of rows) yield JSON.stringify(valueToJson(row));
+function* jsonLines(rows: readonly AnyRow[], isArray: boolean): Generator<string, undefined> {
+  if (isArray) yield "[";
+  for (const [index, row] of rows.entries())
+    yield JSON.stringify(valueToJson(row)) + (isArray && index < rows.length - 1 ? "," : "");
+  if (isArray) yield "]";
   return undefined;
 }
 
@@ -95,13 +99,15 @@ function* csvLines(
   const fields: readonly string[] = columns ?? [...new Set([...keyFields, ...rows.flatMap(Object.keys)])];
   // A single column does not show its delimiter, so an import may assume any of the usual ones.
   const marks = fields.length > 1 ? delimiter : `${delimiter},;\t|`;
-  const write = (text: string, isForced = false): string =>
-    isForced || needsQuotes(text, marks) ? `"${text.replaceAll('"', '""')}"` : text;
+  // A spreadsheet splits at the delimiter of its own locale, and the rest of a cell could then be a formula.
+  const write = (text: string, isForced = false, others = ",;\t"): string =>
+    isForced || needsQuotes(text, marks + others) ? `"${text.replaceAll('"', '""')}"` : text;
   const cellOf = (value: unknown, field: string): string => {
     if (value === undefined || value === null) return value === null ? nullValue : "";
     const text = textOf(value, decimal, delimiter);
     // Quotation marks distinguish a string from no value, from a repeated header, and from a number that was shortened.
-    return write(text, text === "" || text === nullValue || text === field || isShortened(text));
+    const isForced = text === "" || text === nullValue || text === field || isShortened(text);
+    return typeof value === "number" ? write(text, isForced, "") : write(text, isForced);
   };
   // With a byte-order mark, or Excel takes it for the code page of its system.
   yield `\u{feff}${fields.map((field) => write(escapeCell(field))).join(delimiter)}`;

@@ -1,9 +1,16 @@
 import type { WatchedLine } from "./emptied-fields.ts";
 
-/** What is read of one line, or of the lines that a row of a table takes. */
-export interface FileLine {
+export interface Position {
   /** Counted from 1. */
   readonly line: number;
+  /** The place in a JSON array, which may be on one line. Counted from 1. */
+  readonly item?: number | undefined;
+}
+
+/** What is read of one line, or of the lines that a row of a table takes. */
+export interface FileLine extends Position {
+  /** The objects in `row` that resemble a value such as `{"$date": …}` but are none, each with the reason. */
+  readonly undecoded?: ReadonlyMap<unknown, string> | undefined;
   /** Its fields; undefined where it could not be read. */
   readonly row: Readonly<Record<string, unknown>> | undefined;
   /** The cells that the option `row` was given, if an empty one may remove a field. */

@@ -26,7 +26,6 @@ export function styleOf(options: DateOptions & { readonly decimal?: Decimal }): 
     presumedMarks: /\./,
     orders: new Convention(dateOrder),
     seenOrders: new Set(),
-    isWhole: false,
     timeZone: timeZone === undefined ? undefined : timeZoneOf(timeZone),
     epoch,
   };

@@ -1,6 +1,6 @@
 /** Files of a disk. `files-browser.ts` has the same names. */
 import { createReadStream, createWriteStream } from "node:fs";
-import { open, readdir, realpath, rename, rm, stat } from "node:fs/promises";
+import { type FileHandle, open, readdir, realpath, rename, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
@@ -28,18 +28,23 @@ function pathOf(file: string | URL): string {
 
 export async function openFile(file: string | URL): Promise<OpenedFile> {
   const path = pathOf(file);
+  let handle: FileHandle | undefined;
   try {
-    const handle = await open(path);
+    handle = await open(path);
     const found = await handle.stat();
-    if (found.isDirectory()) {
-      await handle.close();
-      throw Object.assign(new Error("is a directory"), { code: "EISDIR" });
-    }
+    if (found.isDirectory()) throw Object.assign(new Error("is a directory"), { code: "EISDIR" });
     const chunks = createReadStream(path, { fd: handle, highWaterMark: CHUNK_BYTES });
     // What is opened and never read from.
     chunks.on("error", () => undefined);
-    return { name: basename(path), size: found.isFile() ? found.size : undefined, chunks };
+    const closed = new Promise<void>((resolve) => chunks.once("close", () => resolve()));
+    const close = async (): Promise<void> => {
+      chunks.destroy();
+      // A pipe closes only after its pending read.
+      if (found.isFile()) await closed;
+    };
+    return { name: basename(path), size: found.isFile() ? found.size : undefined, chunks, close };
   } catch (cause) {
+    await handle?.close().catch(() => undefined);
     throw trouble(path, cause);
   }
 }

@@ -1,10 +1,11 @@
 /** The format of a file of rows. */
-export type FileFormat = "csv" | "jsonl";
+export type FileFormat = "csv" | "jsonl" | "json";
 
 const FORMATS: ReadonlyMap<string, FileFormat> = new Map([
   ["csv", "csv"],
   ["tsv", "csv"],
   ["txt", "csv"],
+  ["json", "json"],
   ["jsonl", "jsonl"],
   ["ndjson", "jsonl"],
 ]);
@@ -12,8 +13,8 @@ const FORMATS: ReadonlyMap<string, FileFormat> = new Map([
 /** The format of a file: the one that is given, or what its name says. Throws `TypeError` for neither. */
 export function formatOf(name: string, format: FileFormat | undefined): FileFormat {
   const found = format ?? FORMATS.get(/[^.]*$/.exec(name.toLowerCase())?.[0] ?? "");
-  if (found === "csv" || found === "jsonl") return found;
-  throw new TypeError(`cannot infer the format of ${name}: pass the option format, "csv" or "jsonl"`);
+  if (found === "csv" || found === "jsonl" || found === "json") return found;
+  throw new TypeError(`cannot infer the format of ${name}: pass the option format, "csv", "jsonl" or "json"`);
 }
 
 /** Throws `TypeError` for options of CSV with which a file could not be read unambiguously. */

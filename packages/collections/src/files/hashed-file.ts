@@ -20,16 +20,20 @@ interface Terms {
  * so such a load has no identity unless it has a name.
  */
 export async function openHashed(source: FileSource, load: LoadSource | undefined, terms: Terms): Promise<HashedFile> {
-  const file = await openSource(source, terms.name);
+  const file = await openSource(source, terms.name, terms.signal);
   if (load?.needsContent !== true) return { ...file, load };
   const isStream = file.size === undefined;
   if ((isStream || terms.row !== undefined) && terms.replace !== true) return file;
   const chunks: Uint8Array[] = [];
-  for await (const chunk of file.chunks) {
-    checkAborted(terms.signal);
-    load.addBytes(chunk);
-    // `replace` holds all rows in memory anyway. A stream may reuse its buffer.
-    if (isStream) chunks.push(new Uint8Array(chunk));
+  try {
+    for await (const chunk of file.chunks) {
+      checkAborted(terms.signal);
+      load.addBytes(chunk);
+      // `replace` holds all rows in memory anyway. A stream may reuse its buffer.
+      if (isStream) chunks.push(new Uint8Array(chunk));
+    }
+  } finally {
+    await file.close?.();
   }
-  return isStream ? { ...file, chunks, load } : { ...(await openSource(source, terms.name)), load };
+  return isStream ? { ...file, chunks, load } : { ...(await openSource(source, terms.name, terms.signal)), load };
 }

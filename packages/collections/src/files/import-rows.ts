@@ -23,16 +23,18 @@ import { CellError, CellValues, type LineValues, type ReadLine } from "./cell-va
 import { noteOrders } from "./coerced-dates.ts";
 import { CsvTrouble } from "./csv-cells.ts";
 import { type OmittedField, followsCell, watchEmptyCells, withEmptyCell } from "./emptied-fields.ts";
-import type { FileLine } from "./file-line.ts";
+import type { FileLine, Position } from "./file-line.ts";
 import { type DateOptions, styleOf } from "./file-style.ts";
 import { type FileFormat, checkCsvOptions, formatOf } from "./format.ts";
 import { type HashedFile, openHashed } from "./hashed-file.ts";
+import { checkDecoded } from "./json-row.ts";
 import { mergedCells } from "./merged-cells.ts";
 import { invalidFile } from "./opened-file.ts";
 import { readCsv } from "./read-csv.ts";
+import { readJson } from "./read-json.ts";
 import { readJsonl } from "./read-jsonl.ts";
 import { SparedRows } from "./spared-rows.ts";
-import { type FileSource, readText } from "./text-source.ts";
+import { type FileSource, closeSource, readText } from "./text-source.ts";
 
 const ROWS_PER_TURN = 1000;
 /** Lines of JSON may have any number of different names. */
@@ -80,7 +82,7 @@ export interface ImportResult {
 
 /** Options of {@link importRows}. */
 export interface ImportOptions<Input> extends DateOptions, LoadOptions {
-  /** The file format. Default: inferred from the extension, `.jsonl` or `.ndjson`, or else `.csv`, `.tsv` or `.txt`. */
+  /** The file format. Default: inferred from the extension, `.json`, `.jsonl`, `.ndjson`, `.csv`, `.tsv` or `.txt`. */
   readonly format?: FileFormat;
   /** Builds a row from the cells by column name, or from a JSON object. Returns undefined to skip the line. */
   readonly row?: (line: Readonly<Record<string, unknown>>, place: FilePlace) => Partial<Input> | undefined;
@@ -143,8 +145,8 @@ const OPTIONS: OptionNames<ImportOptions<never>> = {
 };
 
 /**
- * Imports JSON Lines, or CSV with a header, into a table. An existing row is overwritten, except for the fields for
- * which CSV has no column. An ambiguous cell makes a bad line, whose reason names the option to set.
+ * Imports JSON Lines, a JSON array, or CSV with a header, into a table. An existing row is overwritten, except for the
+ * fields for which CSV has no column. An ambiguous cell makes a bad line, whose reason names the option to set.
  *
  * Rejects with `INVALID_FILE`, which names the file, line and reason; earlier rows stay imported. On abort, it rejects
  * with the signal's reason.
@@ -154,19 +156,25 @@ export async function importRows<Row, Input, Key, Fields extends StructFields, I
   source: FileSource,
   options: ImportOptions<Input> = {},
 ): Promise<ImportResult> {
-  warnOfNames("importRows", options, OPTIONS);
-  checkCsvOptions(options);
-  const style = styleOf(options);
-  const open = table as unknown as OpenTable;
-  const file = await openHashed(source, open.sourceOf(options), options);
-  const reading = new Import(open, file, style, options as ImportOptions<AnyRow>);
-  await (options.replace === true ? reading.replace() : reading.put());
-  return reading.result();
+  let file: HashedFile | undefined;
+  try {
+    warnOfNames("importRows", options, OPTIONS);
+    checkCsvOptions(options);
+    const style = styleOf(options);
+    const open = table as unknown as OpenTable;
+    file = await openHashed(source, open.sourceOf(options), options);
+    const reading = new Import(open, file, style, options as ImportOptions<AnyRow>);
+    await (options.replace === true ? reading.replace() : reading.put());
+    return reading.result();
+  } finally {
+    closeSource(source);
+    await file?.close?.();
+  }
 }
 
 /** A line that the schema accepts. */
 interface CheckedLine {
-  readonly line: number;
+  readonly at: Position;
   readonly row: AnyRow;
   /** The text of its key. */
   readonly key: string;
@@ -215,12 +223,12 @@ class Import {
     const put = this.#table.bulkPut(IMPORTING);
     for await (const batch of this.#batches()) {
       const groups = this.#groupsOf(batch);
-      const write = ({ line, row, key, part, load }: CheckedLine): unknown => {
+      const write = ({ at, row, key, part, load }: CheckedLine): unknown => {
         try {
           put(row, part, load);
         } catch (error) {
           const trouble = ofRow(error);
-          const refuse = (): undefined => this.#refuse(line, trouble);
+          const refuse = (): undefined => this.#refuse(at, trouble);
           // What `onBad` writes within the event of a load would be removed with that load.
           return this.#file.load === undefined || this.#options.onBad === undefined ? refuse() : refuse;
         }
@@ -256,21 +264,21 @@ class Import {
   }
 
   async replace(): Promise<void> {
-    const lineOf = new Map<string, number>();
+    const positions = new Map<string, Position>();
     const groups = new Set<string>();
     const omitting = new Map<string, CheckedLine>();
     const fill = async (replacement: Replacement): Promise<void> => {
       for await (const batch of this.#batches()) {
         for (const group of this.#groupsOf(batch)) groups.add(group);
         for (const checked of batch) {
-          const { line, row, key, part, load } = checked;
+          const { at, row, key, part, load } = checked;
           try {
             replacement.add(row, part, load);
           } catch (error) {
-            this.#refuse(line, ofRow(error), part?.keyed ?? row);
+            this.#refuse(at, ofRow(error), part?.keyed ?? row);
             continue;
           }
-          lineOf.set(key, line);
+          positions.set(key, at);
           // The further calls of `row` may change an object that it has put into this row.
           if (checked.omitted.length > 0) omitting.set(key, { ...checked, row: copyOf(row) });
           else omitting.delete(key);
@@ -295,12 +303,13 @@ class Import {
       onRefused: (key, error) => {
         this.#written--;
         this.#keys.delete(key);
-        this.#report(lineOf.get(key) ?? 0, ofRow(error));
+        this.#report(positions.get(key) ?? { line: 0 }, ofRow(error));
       },
     });
   }
 
-  #removeEmptied(replacement: Replacement, { line, row, part, load, omitted }: CheckedLine): void {
+  #removeEmptied(replacement: Replacement, { at, row, part, load, omitted }: CheckedLine): void {
+    const { line } = at;
     const make = (cells: AnyRow): AnyRow | undefined => this.#options.row?.(cells, { file: this.#file.name, line });
     let fields = part?.fields ?? [];
     for (const { field } of omitted.filter((each) => followsCell(each, make))) {
@@ -318,10 +327,7 @@ class Import {
   #checkFooter(): void {
     if (this.#footer?.cut === undefined || !this.#lacksRows()) return;
     this.#skipped--;
-    this.#refuse(
-      this.#footer.line,
-      `${this.#footer.cut}; if it is complete, add a line end or set the option wholeRows`,
-    );
+    this.#refuse(this.#footer, `${this.#footer.cut}; if it is complete, add a line end or set the option wholeRows`);
   }
 
   /** Whether the table has rows that no line has named. */
@@ -337,14 +343,15 @@ class Import {
   }
 
   /** @param row the cells of the line, if its key is among them */
-  #refuse(line: number, trouble: string | Error, row?: AnyRow): undefined {
+  #refuse(at: Position, trouble: string | Error, row?: AnyRow): undefined {
     if (this.#options.replace === true) this.#spared.add(row);
-    this.#report(line, trouble);
+    this.#report(at, trouble);
   }
 
-  #report(line: number, trouble: string | Error): void {
+  #report({ line, item }: Position, trouble: string | Error): void {
     const { onBad } = this.#options;
-    const [reason, cause] = typeof trouble === "string" ? [trouble] : [trouble.message, trouble];
+    const [message, cause] = typeof trouble === "string" ? [trouble] : [trouble.message, trouble];
+    const reason = item === undefined ? message : `${message} (item ${item} of the array)`;
     if (onBad === undefined) throw invalidFile(this.#file.name, line, reason, cause);
     this.#bad++;
     onBad({ file: this.#file.name, line, reason });
@@ -352,8 +359,9 @@ class Import {
 
   /** The good lines, as many at a time as are written in a turn. */
   async *#batches(): AsyncGenerator<readonly CheckedLine[], undefined> {
-    const { format, nullValue = "", wholeRows = false, trustSchema = false, onProgress, signal } = this.#options;
-    const isCsv = formatOf(this.#file.name, format) === "csv";
+    const { nullValue = "", wholeRows = false, trustSchema = false, onProgress, signal } = this.#options;
+    const format = formatOf(this.#file.name, this.#options.format);
+    const isCsv = format === "csv";
     const values = new CellValues(this.#definition, {
       style: this.#style,
       empty: isCsv ? (nullValue === "" ? "null" : "absent") : "string",
@@ -361,10 +369,10 @@ class Import {
       findRow: (given) => (wholeRows ? undefined : this.#held(knownPart(this.#definition.schema, given))),
     });
     let isFirst = true;
-    for await (const found of inBatches(this.#lines(isCsv))) {
-      this.#style.isWhole = isFirst && found.length < ROWS_PER_TURN;
+    for await (const found of inBatches(this.#lines(format))) {
+      // Only if this is the whole file, so that no later line can contradict it.
+      if (isCsv && isFirst && found.length < ROWS_PER_TURN) this.#style.presumedMarks &&= /[.,]/;
       isFirst = false;
-      if (isCsv && this.#style.isWhole) this.#style.presumedMarks &&= /[.,]/;
       const lines = found.flatMap((line) =>
         this.#mapped(wholeRows ? { ...line, missing: undefined, cut: undefined } : line, isCsv && !wholeRows),
       );
@@ -378,17 +386,18 @@ class Import {
     return undefined;
   }
 
-  async *#lines(isCsv: boolean): AsyncGenerator<readonly FileLine[], undefined> {
+  async *#lines(format: FileFormat): AsyncGenerator<readonly FileLine[], undefined> {
     const { encoding, delimiter, nullValue, row, wholeRows: isIntact, signal } = this.#options;
     checkAborted(signal);
     const text = readText(this.#file, encoding, (count) => (this.#bytes += count));
-    if (!isCsv) return yield* readJsonl(text);
+    if (format === "jsonl") return yield* readJsonl(text, row !== undefined);
+    if (format === "json") return yield* readJson(text, this.#file.name, row !== undefined);
     const onHeader = (mark: string, skipped: number): void => {
       if (!mark.startsWith(",")) this.#style.presumedMarks = undefined;
       this.#skipped += skipped;
     };
     const wanted = row === undefined ? this.#definition.keyFields : undefined;
-    const fields = row === undefined ? this.#fields : [];
+    const fields = row === undefined ? [...this.#fields, ...this.#definition.fieldNames] : [];
     try {
       return yield* readCsv(text, { delimiter, nullValue: nullValue || undefined, wanted, fields, isIntact, onHeader });
     } catch (error) {
@@ -427,24 +436,26 @@ class Import {
   }
 
   #checked(found: FileLine, values: CellValues, isCsv: boolean): CheckedLine | undefined {
-    const { line } = found;
-    if (!isRead(found)) return this.#refuse(line, found.trouble ?? "cannot be read");
+    const at = { line: found.line, item: found.item };
+    if (!isRead(found)) return this.#refuse(at, found.trouble ?? "cannot be read");
     try {
       const read = values.read(found);
       const { given, output } = read;
       const key = rowKeyText(this.#definition, output);
       const partition = partitionOfRow(this.#definition, key, output);
+      checkDecoded(output, found.undecoded);
       this.#checkColumns(found.row, read, isCsv);
       if (found.missing !== undefined) this.#checkShortLine(found.missing, read);
       const isPart = isCsv && this.#options.wholeRows !== true;
       const part = isPart ? { keyed: output, fields: Object.keys(found.row) } : undefined;
       const omitted = part && found.cells?.read.size ? withEmptyCell(found.cells, this.#omitted(part)) : [];
       if (this.#definition.fieldNames.length === 0 || !this.#definition.hasInitialValues)
-        return { line, row: given, key, partition, part, omitted, load: undefined };
+        return { at, row: given, key, partition, part, omitted, load: undefined };
       const onIgnored = (field: string): void => void this.#ignored.add(field);
       const merged = mergedCells(this.#definition, found.row, { style: this.#style, isCsv, onIgnored });
+      checkDecoded(merged, found.undecoded);
       return {
-        line,
+        at,
         row: { ...given, ...merged },
         key,
         partition,
@@ -457,11 +468,7 @@ class Import {
       const hasKey = error instanceof CellError && !this.#definition.keyFields.includes(error.field ?? "");
       const cells = hasKey && found.missing === undefined ? found.row : undefined;
       // A schema's own parser throws `RangeError` for an invalid date.
-      return this.#refuse(
-        line,
-        error instanceof CellError || error instanceof RangeError ? error : ofRow(error),
-        cells,
-      );
+      return this.#refuse(at, error instanceof CellError || error instanceof RangeError ? error : ofRow(error), cells);
     }
   }
 

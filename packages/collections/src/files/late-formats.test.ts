@@ -38,7 +38,7 @@ describe.each([false, true])("as a stream: %s", { tags: "deep" }, (isStream) => 
     ["a later line of JSON has the day first", date, uk, [undefined, BATCH], { format: "jsonl" }],
     ["an option states the order", date, uk, [january, 1], { dateOrder: "mdy" }],
     ["the schema is trusted", date, uk, [new Date(2026, 0, 3), 0], { trustSchema: true }],
-    ["the schema transforms the dates", date.transform(Number), uk, [Number(new Date(2026, 0, 3)), 0]],
+    ["the schema transforms the dates", date.transform(Number), uk, [undefined, BATCH]],
     ["the schema parses the dates", parseUk, uk, [march, 0]],
     ["dates with points have a typo", z.date(), [["01.03.2026"], ["13.03.2026"], ["03.14.2026"]], [march, 1]],
     ["a number has another mark", z.coerce.number(), [["1.250"], ["2,5"]], [undefined, BATCH]],

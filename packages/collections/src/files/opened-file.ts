@@ -6,6 +6,8 @@ export interface OpenedFile {
   /** In bytes, where it is known. */
   readonly size: number | undefined;
   readonly chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+  /** Of a file that was opened by its path. It may be called at any time, and does not reject. */
+  readonly close?: () => Promise<void>;
 }
 
 /** An error about a file that cannot be read, or not from a line on. */

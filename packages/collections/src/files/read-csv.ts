@@ -4,7 +4,7 @@
  */
 import { unescapeCell } from "./cell-escape.ts";
 import { CellReader, type Cells, CsvTrouble, type Parser, isFilled } from "./csv-cells.ts";
-import { HEAD_ROWS, type HeaderNames, columnsOf, describeHeader, findHeader } from "./csv-header.ts";
+import { HEAD_ROWS, type HeaderNames, columnsOf, describeHeader, findHeader, freeName } from "./csv-header.ts";
 import type { FileLine } from "./file-line.ts";
 import { LineEnds } from "./line-ends.ts";
 
@@ -56,6 +56,8 @@ class CsvReader {
   #header: Cells | undefined;
   /** The names, up to the last column that has one. */
   #columns: readonly string[] = [];
+  /** The names under which the option `row` gets the filled cells of columns without one, by index. */
+  readonly #unnamed = new Map<number, string>();
   /** Quotation marks mean nothing in a file that has them around every string. */
   #quotesAll = false;
 
@@ -86,13 +88,16 @@ class CsvReader {
 
   /** Returns the index of the first row after the header. */
   #readHeader(rows: readonly Cells[]): number {
-    const { wanted, fields, onHeader } = this.#options;
+    const { wanted, onHeader } = this.#options;
     const header = findHeader(rows, this.#options);
     if (header === undefined) throw describeHeader(rows, wanted ?? []);
-    const columns = columnsOf(header, fields);
+    const columns = columnsOf(header, this.#options);
     if (wanted?.every((name) => columns.includes(name)) === false) throw describeHeader([header], wanted);
     this.#header = header;
     this.#columns = columns.slice(0, columns.findLastIndex((name) => name !== "") + 1);
+    const taken = new Map(columns.map((name) => [name, 1]));
+    for (const [index, name] of wanted === undefined ? columns.entries() : [])
+      if (name === "" && index > 0) this.#unnamed.set(index, freeName(`column_${index + 1}`, taken));
     this.#quotesAll = this.#cells.quotedCells(header).every((isQuoted, index) => isQuoted || columns[index] === "");
     onHeader(this.#delimiter, rows.indexOf(header));
     return rows.indexOf(header) + 1;
@@ -102,19 +107,22 @@ class CsvReader {
     const { line, cells, source = "" } = row;
     const { wanted, nullValue } = this.#options;
     const columns = this.#columns;
-    const trouble = row.trouble ?? this.#strayReturn(row) ?? this.#strayCell(row);
+    const trouble = row.trouble ?? this.#strayReturn(row);
     if (trouble !== undefined) return { line, row: undefined, trouble };
     const marks = source.includes('"') ? this.#cells.quotedCells(row) : undefined;
+    const valueAt = (index: number): string | null =>
+      nullValue !== undefined && cells[index] === nullValue && marks?.[index] !== true
+        ? null
+        : unescapeCell(cells[index] ?? "");
     // Only the option row can use a first column without a name, where data frames write row numbers.
-    const entries = columns.flatMap((name, index) => {
-      if (name === "" && (index > 0 || wanted !== undefined)) return [];
-      const cell = cells[index] ?? "";
-      return [[name, cell === nullValue && marks?.[index] !== true ? null : unescapeCell(cell)] as const];
-    });
+    const entries = columns.flatMap((name, index) =>
+      name === "" && (index > 0 || wanted !== undefined) ? [] : [[name, valueAt(index)] as const],
+    );
+    for (const [index, name] of this.#unnamed) if (cells[index]?.trim()) entries.push([name, valueAt(index)]);
     const isShort = cells.length < columns.length;
     return {
       line,
-      doubt: this.#doubtOf(row),
+      doubt: this.#strayCell(row) ?? this.#doubtOf(row),
       cut:
         isShort && !source.endsWith("\n")
           ? `has ${cells.length} of ${columns.length} cells and no line end: the file seems to be truncated`
@@ -143,7 +151,10 @@ class CsvReader {
 
   #strayCell({ cells }: Cells): string | undefined {
     const columns = this.#columns;
-    const stray = cells.findIndex((cell, index) => index > 0 && (columns[index] ?? "") === "" && cell.trim() !== "");
+    // In a line that is longer than the header, the cells may have moved.
+    const fits = cells.length <= (this.#header?.cells.length ?? 0);
+    const isNamed = (index: number): boolean => (columns[index] ?? "") !== "" || (fits && this.#unnamed.has(index));
+    const stray = cells.findIndex((cell, index) => index > 0 && !isNamed(index) && cell.trim() !== "");
     if (stray < 0) return undefined;
     const where = `${JSON.stringify(cells[stray]?.slice(0, 80))} is in column ${stray + 1}, which has no name`;
     return `${where}: name the column in the header, or quote the cell that contains the delimiter`;

@@ -1,10 +1,13 @@
 /** Reads JSON Lines: an object on each line. */
-import { jsonTrouble, parseExactJson, valueFromJson } from "@coppice/crdt";
 import { type FileLine, ROW_CHARS_MAX } from "./file-line.ts";
+import { readJsonRow } from "./json-row.ts";
 import { LineEnds } from "./line-ends.ts";
 
 /** The objects of a text that comes in parts, in batches; empty lines are none. */
-export async function* readJsonl(texts: AsyncIterable<string>): AsyncGenerator<readonly FileLine[], undefined> {
+export async function* readJsonl(
+  texts: AsyncIterable<string>,
+  isMapped: boolean,
+): AsyncGenerator<readonly FileLine[], undefined> {
   let line = 0;
   let rest = "";
   let isTooLong = false;
@@ -17,7 +20,7 @@ export async function* readJsonl(texts: AsyncIterable<string>): AsyncGenerator<r
     for (const content of lines) {
       line++;
       if (isTooLong) isTooLong = false;
-      else if (content.trim() !== "") read.push(readLine(content, line));
+      else if (content.trim() !== "") read.push(readLine(content, line, isMapped));
     }
     if (rest.length > ROW_CHARS_MAX) {
       // What follows of this line is passed over.
@@ -28,24 +31,13 @@ export async function* readJsonl(texts: AsyncIterable<string>): AsyncGenerator<r
     }
     yield read;
   }
-  if (!isTooLong && rest.trim() !== "") yield [readLine(rest, line + 1)];
+  if (!isTooLong && rest.trim() !== "") yield [readLine(rest, line + 1, isMapped)];
   return undefined;
 }
 
-function readLine(text: string, line: number): FileLine {
-  try {
-    const value = valueFromJson(parseExactJson(text));
-    if (typeof value === "object" && value !== null && !Array.isArray(value)) {
-      return { line, row: value as Readonly<Record<string, unknown>> };
-    }
-    return { line, row: undefined, trouble: "is not an object: a row is written as { … }, on one line" };
-  } catch (error) {
-    const trouble = error instanceof TypeError ? error.message : jsonTrouble(error);
-    const isPart = error instanceof SyntaxError && /^\s*[[{]\s*$/.test(text);
-    return {
-      line,
-      row: undefined,
-      trouble: isPart ? "contains incomplete JSON: write each row on one line" : trouble,
-    };
-  }
+function readLine(text: string, line: number, isMapped: boolean): FileLine {
+  const read = readJsonRow(text, isMapped);
+  if (read.row !== undefined || !/^\s*(?:\[|\{\s*$)/.test(text)) return { line, ...read };
+  const trouble = 'is not an object: write each row on one line, or set the option format to "json"';
+  return { line, row: undefined, trouble };
 }

@@ -1,5 +1,6 @@
 /** Where the text of a file comes from, in whatever way it is encoded. */
 import { encodingOf } from "@coppice/storage";
+import { abortable } from "@coppice/storage/basics";
 import { openFile } from "#files";
 import { type OpenedFile, invalidFile } from "./opened-file.ts";
 
@@ -13,33 +14,66 @@ export type FileSource =
   | Iterable<Uint8Array>;
 
 /** Opens a source. Throws `INVALID_FILE` for a path that cannot be read. */
-export async function openSource(source: FileSource, name: string | undefined): Promise<OpenedFile> {
+export async function openSource(
+  source: FileSource,
+  name: string | undefined,
+  signal: AbortSignal | undefined,
+): Promise<OpenedFile> {
   if (typeof source === "string" || source instanceof URL) {
     const file = await openFile(source);
-    return name === undefined ? file : { ...file, name };
+    return { ...file, name: name ?? file.name, chunks: untilAborted(file.chunks, signal) };
   }
   if (source instanceof Blob) {
     const { name: ownName } = source as { readonly name?: string };
-    return { name: name ?? ownName ?? "the file", size: source.size, chunks: chunksOf(source.stream()) };
+    return { name: name ?? ownName ?? "the file", size: source.size, chunks: chunksOf(source, signal) };
   }
   if (source instanceof ReadableStream) {
-    return { name: name ?? "the file", size: undefined, chunks: chunksOf(source) };
+    return { name: name ?? "the file", size: undefined, chunks: chunksOf(source, signal) };
   }
   const isBytes = source instanceof Uint8Array;
   if (isBytes || typeof source !== "object" || !(Symbol.asyncIterator in source || Symbol.iterator in source)) {
     throw new TypeError("a file must be a path, a Blob or a stream of bytes");
   }
-  return { name: name ?? "the file", size: undefined, chunks: source };
+  return { name: name ?? "the file", size: undefined, chunks: untilAborted(source, signal) };
+}
+
+/** Ends a stream that an import has not read. Of the streams of Node.js it closes only files: a request needs its socket for the answer. */
+export function closeSource(source: FileSource): void {
+  if (source instanceof ReadableStream) source.cancel().catch(() => undefined);
+  else if ("fd" in Object(source)) (source as { close?(): void }).close?.();
+}
+
+/** A source that stalls must not hold up an abort. */
+async function* untilAborted(
+  chunks: OpenedFile["chunks"],
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Uint8Array, undefined> {
+  if (signal === undefined) return void (yield* chunks);
+  const all = untilAborted(chunks, undefined);
+  try {
+    for (;;) {
+      const { value } = await abortable(all.next(), signal);
+      if (value === undefined) return undefined;
+      yield value;
+    }
+  } finally {
+    const ended = all.return(undefined).catch(() => undefined);
+    if (!signal.aborted) await ended;
+  }
 }
 
 /** Not every browser goes through a stream with `for await`. */
-async function* chunksOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array, undefined> {
+async function* chunksOf(
+  source: Blob | ReadableStream<Uint8Array>,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Uint8Array, undefined> {
+  const stream: ReadableStream<Uint8Array> = source instanceof Blob ? source.stream() : source;
   const reader = stream.getReader();
   let isDone = false;
   try {
     for (;;) {
       // oxlint-disable-next-line no-await-in-loop -- one chunk after the other
-      const { done, value } = await reader.read();
+      const { done, value } = await abortable(reader.read(), signal);
       isDone = done;
       if (value === undefined) return undefined;
       yield value;

@@ -1,0 +1,66 @@
+// Reads the JSON text of one row.
+import { jsonTrouble, parseExactJson, valueFromJson } from "@coppice/crdt";
+import { isRecord } from "../copy-of.ts";
+import type { FileLine } from "./file-line.ts";
+
+const DEPTH_MAX = 64;
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/gi;
+
+type JsonRow = Pick<FileLine, "row" | "trouble" | "undecoded">;
+
+/** @param isMapped whether the option `row` gets the result, and may drop or convert the values that cannot be stored */
+export function readJsonRow(text: string, isMapped: boolean): JsonRow {
+  try {
+    const undecoded = isMapped ? new Map<unknown, string>() : undefined;
+    const row =
+      undecoded === undefined ? valueFromJson(parseExactJson(text)) : decode(parseKeeping(text), undecoded, 0);
+    if (isRecord(row)) return { row, undecoded };
+    return { row: undefined, trouble: "is not an object: a row is written as { … }" };
+  } catch (error) {
+    return { row: undefined, trouble: error instanceof TypeError ? error.message : jsonTrouble(error) };
+  }
+}
+
+/** A number that would be rounded becomes a string. */
+function parseKeeping(text: string): unknown {
+  try {
+    return parseExactJson(text);
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    return JSON.parse(text.replace(STRING_OR_NUMBER, (token) => (isExact(token) ? token : `"${token}"`)));
+  }
+}
+
+function isExact(token: string): boolean {
+  try {
+    parseExactJson(token);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** As `valueFromJson`, but a form such as `{"$oid": …}` stays as it is, and is added to `undecoded`. */
+function decode(json: unknown, undecoded: Map<unknown, string>, depth: number): unknown {
+  if (typeof json !== "object" || json === null || depth === DEPTH_MAX) return valueFromJson(json, depth);
+  if (Array.isArray(json)) return json.map((item) => decode(item, undecoded, depth + 1));
+  const entries = Object.entries(json);
+  const record = (): unknown =>
+    Object.fromEntries(entries.map(([name, item]) => [name, decode(item, undecoded, depth + 1)]));
+  if (entries.length !== 1 || entries[0]?.[0].startsWith("$") !== true) return record();
+  try {
+    return valueFromJson(json, depth);
+  } catch (error) {
+    const kept = record();
+    undecoded.set(kept, (error as Error).message);
+    return kept;
+  }
+}
+
+/** Throws `TypeError` if a value that is to be stored contains one of the undecoded forms of its line. */
+export function checkDecoded(value: unknown, undecoded: FileLine["undecoded"], depth = 0): void {
+  if (undecoded === undefined || undecoded.size === 0 || depth > DEPTH_MAX) return;
+  if (undecoded.has(value)) throw new TypeError(`${undecoded.get(value)}; convert or omit it in the option row`);
+  if (Array.isArray(value) || isRecord(value))
+    for (const part of Object.values(value)) checkDecoded(part, undecoded, depth + 1);
+}
