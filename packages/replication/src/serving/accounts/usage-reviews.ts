@@ -1,7 +1,7 @@
 // Reads the usage of an account again before its budget refuses a write. Other users and other servers may have made room.
-import { decodeGroupKey } from "@coppice/storage";
+import { type GroupId, decodeGroupKey } from "@coppice/storage";
 import { abortable, nextTurn } from "@coppice/storage/basics";
-import type { Fleet } from "../../member/fleet.ts";
+import type { SharedJournal } from "@coppice/storage/fleet";
 import type { Driver } from "../../node/driver.ts";
 import { tryToLoad } from "../../node/groups.ts";
 import { type Account, GROUP_BYTES } from "./account.ts";
@@ -20,7 +20,7 @@ const REST_MS_MAX = 60_000;
 
 export interface UsageReviewsEnvironment {
   readonly ledger: Ledger;
-  readonly fleet: Pick<Fleet, "journal" | "find"> | undefined;
+  readonly fleet: { readonly journal: SharedJournal; find(id: GroupId): Promise<void> } | undefined;
   /** Limits a share to the size of its group. Returns the number of bytes that were encoded. */
   recount(account: Account, key: string): number;
 }
