@@ -11,6 +11,7 @@ import { runSections } from "./replication/sections.ts";
 import { Worker } from "./replication/worker.ts";
 
 const EXPONENT_MAX = 1.1;
+const JOINING_MB_MAX = 350;
 const WORKER = new URL("growth/worker-main.js", import.meta.url);
 
 interface Size {
@@ -54,7 +55,12 @@ function measure(size: Size): Promise<Map<string, Timing>> {
   });
 }
 
-async function growth(what: string, largest: number, sizeOf: (count: number) => Size): Promise<Figure[]> {
+async function growth(
+  what: string,
+  largest: number,
+  sizeOf: (count: number) => Size,
+  joiningMbMax?: number,
+): Promise<Figure[]> {
   const figures = new Map<string, Figure[]>();
   let smaller: ReadonlyMap<string, Timing> | undefined;
   for (const count of [largest / 100, largest / 10, largest]) {
@@ -76,12 +82,20 @@ async function growth(what: string, largest: number, sizeOf: (count: number) => 
     }
     smaller = timings;
   }
-  return [...figures.values()].flat();
+  const value = smaller?.get("new peer, receiving")?.peakMb ?? Number.NaN;
+  const memory: Figure = {
+    name: `new peer, peak memory, ${largest} ${what}`,
+    measures: "process: resident size",
+    value,
+    unit: "MB",
+    ...(joiningMbMax !== undefined && { goal: { text: `<= ${joiningMbMax} MB`, isMet: value <= joiningMbMax } }),
+  };
+  return [...figures.values(), memory].flat();
 }
 
 await runSections(
   new Map([
-    ["groups", () => growth("groups", 100_000, (groups) => ({ groups, keys: 4, valueBytes: 8 }))],
+    ["groups", () => growth("groups", 100_000, (groups) => ({ groups, keys: 4, valueBytes: 8 }), JOINING_MB_MAX)],
     ["keys", () => growth("keys", 1_000_000, (keys) => ({ groups: 1, keys, valueBytes: 8 }))],
     ["bytes", () => growth("kB", 250_000, (keys) => ({ groups: 1, keys, valueBytes: 1000 }))],
   ]),

@@ -13,6 +13,8 @@ export interface Timing {
   readonly cpuMs: number;
   /** The longest time for which the event loop did not turn. */
   readonly turnMs: number;
+  /** The largest resident size of the process so far. */
+  readonly peakMb: number;
 }
 
 const TYPE = lwwMap<string>();
@@ -34,7 +36,7 @@ async function begin(): Promise<void> {
 async function end(): Promise<Timing> {
   const [ms, cpuMs] = [(nowNs() - began.ns) / 1e6, (cpuNs() - began.cpuNs) / 1e6];
   await sleep(2 * LOOK_MS);
-  return { ms, cpuMs, turnMs: delays.max / 1e6 };
+  return { ms, cpuMs, turnMs: delays.max / 1e6, peakMb: (process.resourceUsage().maxRSS * 1024) / 1e6 };
 }
 
 function timed<Parameters>(

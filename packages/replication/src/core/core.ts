@@ -527,6 +527,7 @@ export class Core {
     this.role.tick?.(now, isBeat);
     for (const group of this.housekeeping.comparisonsDue(now)) this.#compareGroup(group);
     this.housekeeping.snapshotsDue();
+    this.housekeeping.unloadArrivals();
     if (sweeps) this.housekeeping.unloadIdle();
     this.#wake();
   }

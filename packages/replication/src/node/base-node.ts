@@ -125,7 +125,7 @@ export class BaseNode implements AsyncDisposable {
 
   /** Returns the status of a group, or undefined if it is unknown. */
   group(id: GroupId): GroupStatus | undefined {
-    const group = this.#driver.core.groups.get(encodeGroupId(id));
+    const group = this.#driver.core.groups.view(encodeGroupId(id));
     return group === undefined ? undefined : statusOf(this.#driver.core, group);
   }
 

@@ -120,6 +120,8 @@ export class GroupTable {
   readonly #unlocked = new WeakMap<Group, AnyCrdtType>();
   declare readonly groups: GroupDirectory;
   readonly #active = new Set<Group>();
+  /** The groups that peers have added and that were not unloaded since, the oldest first; see `Housekeeping.unloadArrivals`. */
+  readonly arrivals: Set<Group> = new Set();
   readonly #queue: LoadQueue;
   #hasToldFull = false;
   #lastSerial = 0;
@@ -217,6 +219,7 @@ export class GroupTable {
     if (!this.isInterestedIn(domainOf(id)) || !this.#environment.replicates(ref.key)) return undefined;
     if (this.isUnlisted?.(domainOf(id)) === true || this.room(ref.epoch) === 0) return undefined;
     const group = this.#add(id, ref);
+    if (group.phase !== "deleted") this.arrivals.add(group);
     if (this.#types.get(ref.type) === undefined && group.phase !== "deleted") {
       this.#notice("UNKNOWN_TYPE", group, `is of type ${ref.type}, whose code this node does not have`);
     }
@@ -522,6 +525,7 @@ export class GroupTable {
     if (group.engine !== undefined) this.#environment.pipeline.onEnded?.(group.engine);
     this.#environment.pipeline.forget(group);
     this.#active.delete(group);
+    this.arrivals.delete(group);
     this.#restoring.delete(group);
     this.#loading.delete(group);
     const wasLoading = group.phase === "loading";
@@ -607,6 +611,7 @@ export class GroupTable {
   /** Releases a group's state; everything in it must be stored. */
   unload(group: Group): void {
     this.#active.delete(group);
+    this.arrivals.delete(group);
     group.unload();
     this.#environment.moved(group);
   }

@@ -16,3 +16,30 @@ it.for([
   for (; now < 10_000; now += 100) housekeeping.snapshotsDue();
   expect(looks).toBe(groups * sweeps);
 });
+
+it("unloads new groups of peers during a flood, unless they are open or not stored yet", () => {
+  let now = 0;
+  const [arrivals, loaded] = [new Set<object>(), new Set<object>()];
+  const housekeeping = new Housekeeping(
+    { now: () => now, limits: DEFAULT_LIMITS, idleGraceMs: 60_000, snapshotIntervalMs: () => undefined },
+    {
+      table: { arrivals, unload: (group: object) => arrivals.delete(group) && loaded.delete(group) },
+      pipeline: { holds: (group: object) => !("isUnstored" in group) },
+      isBusy: () => false,
+      counts: { unloads: 0 },
+    } as unknown as HousekeepingEnvironment,
+  );
+  const loadedAfter = (count: number, facts: object = {}): number => {
+    for (let index = 0; index < count; index++) {
+      const group = { engine: { unacknowledged: { isEmpty: true } }, ...facts };
+      for (const set of [arrivals, loaded]) set.add(group);
+    }
+    housekeeping.unloadArrivals();
+    return loaded.size;
+  };
+  loadedAfter(1, { handles: 1 });
+  loadedAfter(1, { isUnstored: true });
+  expect([loadedAfter(4000), loadedAfter(500), loadedAfter(500)]).toEqual([4002, 2, 2]);
+  now += 10_000;
+  expect(loadedAfter(500)).toBe(502);
+});

@@ -12,6 +12,11 @@ const SMALL_CHANGE_MS = 3_600_000;
 /** So many loaded groups are searched for due snapshots at most once in this time, instead of at each tick. */
 const MANY_GROUPS = 200;
 const MANY_SWEEP_MS = 1000;
+/** So many new groups of peers stay loaded, and more if `idleBytesMax` is above its default. */
+const ARRIVALS_MIN = 4096;
+const IDLE_BYTES_PER_ARRIVAL = 16 * 1024;
+/** A flood of new groups ends when fewer than `MANY_GROUPS` arrive in this time. */
+const FLOOD_MS = 2000;
 
 /** When groups are snapshotted and unloaded. */
 export interface HousekeepingOptions {
@@ -40,6 +45,7 @@ export class Housekeeping {
   readonly #environment: HousekeepingEnvironment;
   readonly #comparedAt = new WeakMap<Group, number>();
   readonly #sweeps = new SweepPace();
+  #floodAt = -Infinity;
   #sweptAt = -Infinity;
 
   constructor(options: HousekeepingOptions, environment: HousekeepingEnvironment) {
@@ -54,6 +60,22 @@ export class Housekeeping {
     for (const group of idleGroups(table.active, this.#options.now(), limits, (idle) => this.#canUnload(idle)))
       this.#unload(group, false);
     table.groups.rest();
+  }
+
+  /**
+   * Unloads the groups that peers add, while they come in a flood. A joining member uses few of them, and they would fill the
+   * room for idle groups many times over.
+   */
+  unloadArrivals(): void {
+    const { arrivals } = this.#environment.table;
+    const now = this.#options.now();
+    const room = Math.max(ARRIVALS_MIN, this.#options.limits.idleBytesMax / IDLE_BYTES_PER_ARRIVAL);
+    if (arrivals.size <= (Math.abs(now - this.#floodAt) < FLOOD_MS ? MANY_GROUPS : room)) return;
+    this.#floodAt = now;
+    for (const group of arrivals) {
+      if (group.engine === undefined || group.handles > 0 || group.watchers > 0) arrivals.delete(group);
+      else if (this.#canUnload(group)) this.#unload(group, false);
+    }
   }
 
   /** Unloads an unused group to make room. Returns false if it must be stored first, and then begins that. */
