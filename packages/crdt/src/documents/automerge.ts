@@ -19,8 +19,10 @@ import { registerRebaser } from "../rebase/documents.ts";
 import type { Rebaser } from "../rebase/rebaser.ts";
 import type { CrdtType, Stamp, Transaction } from "../type.ts";
 import { clashes } from "./automerge-clash.ts";
+import { limitAutomergeChanges, limitAutomergeDraft } from "./automerge-nesting.ts";
 import { isInOrder } from "./automerge-order.ts";
 import { changesFor, readHashes, summaryOf, writeHashes } from "./automerge-summary.ts";
+import { limitedActor } from "./nesting.ts";
 
 const VERSION = 1;
 const DIFFERENCE = 2;
@@ -103,7 +105,9 @@ class AutomergeState<T> {
       for (const delta of upcoming) if (deltas.push(delta) === BATCH_EVENTS_MAX) break;
       if (deltas.length < 2) return;
       const [events, heads] = [deltas.map(readChanges), A.getHeads(this.#doc)];
-      if (isInOrder(events)) this.#batch = { deltas, heads, changes: take(this, events.flat()).length, passed: 0 };
+      const isLimited = limitedActor(this) !== undefined;
+      if (isInOrder(events))
+        this.#batch = { deltas, heads, changes: take(this, events.flat(), isLimited).length, passed: 0 };
     } catch {
       // The event that is at fault throws when its turn comes.
     }
@@ -170,10 +174,15 @@ class AutomergeState<T> {
       check(this.doc, heads, taken);
       return this.took(heads, taken);
     } catch (cause) {
-      const saved = this.#saved === undefined ? A.init<T>() : A.load<T>(this.#saved);
-      this.doc = this.#since.length === 0 ? saved : A.applyChanges(saved, this.#since)[0];
+      this.restore();
       throw cause instanceof CrdtError ? cause : malformed(`Automerge refuses a ${what}`, cause);
     }
+  }
+
+  /** Builds the document again from the changes that it has accepted. */
+  restore(): void {
+    const saved = this.#saved === undefined ? A.init<T>() : A.load<T>(this.#saved);
+    this.doc = this.#since.length === 0 ? saved : A.applyChanges(saved, this.#since)[0];
   }
 }
 
@@ -199,7 +208,13 @@ class AutomergeCursor<T> implements AutomergeMutator<T> {
     // The event's time, not the library's own: a type has no clock.
     const time = Math.floor(unixMs(transaction.time) / 1000);
     const heads = A.getHeads(state.doc);
-    state.doc = A.change(state.doc, { time }, change);
+    try {
+      state.doc = limitAutomergeDraft(A.getBackend(state.doc), () => A.change(state.doc, { time }, change));
+    } catch (error) {
+      // Automerge rolls back only what fails before its commit.
+      if (String(A.getHeads(state.doc)) !== String(heads)) state.restore();
+      throw error;
+    }
     return this.#publish(heads, transaction, state.took(heads));
   }
 
@@ -208,7 +223,7 @@ class AutomergeCursor<T> implements AutomergeMutator<T> {
     if (transaction === undefined) throw new TypeError("this is a read-only view: write inside mutate()");
     transaction.begin();
     const heads = A.getHeads(this.#state.doc);
-    return this.#publish(heads, transaction, take(this.#state, changes));
+    return this.#publish(heads, transaction, take(this.#state, changes, true));
   }
 
   /** Makes an event of the changes that the document has since `heads`. */
@@ -236,10 +251,11 @@ function readChanges(delta: Uint8Array): Uint8Array[] {
 }
 
 /** Applies changes, all or none; returns those that are new. Throws `MALFORMED` for what Automerge cannot take. */
-function take<T>(state: AutomergeState<T>, changes: readonly Uint8Array[]): readonly Uint8Array[] {
+function take<T>(state: AutomergeState<T>, changes: readonly Uint8Array[], isLimited = false): readonly Uint8Array[] {
+  const apply = (doc: A.Doc<T>): A.Doc<T> => A.applyChanges(doc, [...changes])[0];
   return state.advance(
     "change",
-    (doc) => A.applyChanges(doc, [...changes])[0],
+    (doc) => (isLimited ? limitAutomergeChanges(A.getBackend(doc), () => apply(doc)) : apply(doc)),
     (doc, heads, taken) => checkTaken(doc, heads, taken, changes),
   );
 }
@@ -273,10 +289,10 @@ function checkTaken<T>(
   }
 }
 
-function applyDelta<T>(state: AutomergeState<T>, delta: Uint8Array, _at: Stamp, touched?: Set<string>): void {
+function applyDelta<T>(state: AutomergeState<T>, delta: Uint8Array, at: Stamp, touched?: Set<string>): void {
   if (state.passes(delta, touched)) return;
   const heads = A.getHeads(state.doc);
-  take(state, readChanges(delta));
+  take(state, readChanges(delta), limitedActor(state) === at.actor);
   if (touched !== undefined) touch(state.doc, heads, touched);
 }
 

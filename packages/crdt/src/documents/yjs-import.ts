@@ -57,6 +57,8 @@ function isGarbage(struct: Y.Item | Y.GC): boolean {
 /** Adds deletions for listeners only. Yjs has by then picked those that it collects and merges, which is slow. */
 function showDeletions(change: Y.Transaction, deleted: Decoded["ds"]): void {
   change.doc.once("beforeObserverCalls", () => {
+    // The update was rolled back.
+    if (change.doc.store.clients.size === 0) return;
     // Later updates of the same event may have deleted more.
     const hasMore = change.deleteSet.clients.size > 0;
     change.deleteSet = hasMore ? Y.createDeleteSetFromStructStore(change.doc.store) : deleted;

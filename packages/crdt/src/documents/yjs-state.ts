@@ -3,10 +3,13 @@ import * as Y from "yjs";
 import { malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import type { DocumentWatcher, Transaction } from "../type.ts";
+import { tooDeep } from "./nesting.ts";
 import { filledStamps, requiredVersion, tooOld } from "./versions.ts";
 import { keepAsSent } from "./yjs-content.ts";
 import { refuseForeignRoots, refuseForeignTransaction } from "./yjs-copies.ts";
+import { deleteWithoutOverflow, nestsTooDeeply } from "./yjs-nesting.ts";
 import { ReplicatedCopy } from "./yjs-replicated-copy.ts";
+import { rollBack, savepointIn } from "./yjs-savepoint.ts";
 import { warnOfSubdocuments } from "./yjs-subdocuments.ts";
 import {
   encodeYjsState,
@@ -46,6 +49,8 @@ const FORMER =
 const USE_PROVIDER = "and bind its editor through a YjsProvider with the option version";
 
 const states = new WeakMap<Y.Doc, YjsState>();
+/** The transactions whose nesting `apply` has checked. */
+const checked = new WeakSet<Y.Transaction>();
 
 /**
  * The document of a group, with its changes that are not yet events. A change inside `mutate` goes into that event. A
@@ -86,6 +91,7 @@ export class YjsState {
     states.set(doc, this);
     callAllListeners(doc);
     refuseForeignRoots(doc);
+    deleteWithoutOverflow(doc);
     const onUpdate = (update: Uint8Array, origin: unknown, _doc: Y.Doc, change: Y.Transaction): void => {
       if (origin !== REMOTE) this.#onLocal(update, change);
     };
@@ -106,6 +112,7 @@ export class YjsState {
       listen();
       doc.on("subdocs", onSubdocuments);
       doc.on("beforeTransaction", (change) => this.#beforeChange(change));
+      doc.on("beforeObserverCalls", (change) => this.#limitEdit(change));
       doc.on("afterTransactionCleanup", beforeUpdate);
       doc.on("afterAllTransactions", afterAll);
       if (gc) doc.on("afterTransaction", (change) => this.#checkImport(change));
@@ -151,6 +158,20 @@ export class YjsState {
     // An encrypted group keeps what Yjs has tidied up when it was opened, to send it with the next edit.
     if (isReadOnly && !this.#hasEdits && this.#applying === undefined) this.outbox.length = 0;
     this.#copy = new ReplicatedCopy(encodeYjsState(this.doc), this.doc.gc);
+  }
+
+  /** Takes back a transaction of the program that nests too deeply. The program gets the error when the transaction ends. */
+  #limitEdit(change: Y.Transaction): void {
+    const { doc, origin, beforeState } = change;
+    // What an observer writes is already part of the update of the transaction that it observes.
+    if (origin === REMOTE || doc._transactionCleanups.length > 1 || checked.has(change)) return;
+    if (!nestsTooDeeply(doc, beforeState)) return;
+    rollBack(change, { clocks: beforeState });
+    change.afterState = beforeState;
+    const error = tooDeep();
+    if (this.transaction === undefined || !isOpen(this.transaction))
+      this.watcher?.notice?.("EDITS_NOT_SAVED", `an edit and all that builds on it are not saved: ${error.message}`);
+    throw error;
   }
 
   /** Holds all that the document has beyond another one, as if a reader had edited it. */
@@ -232,13 +253,17 @@ export class YjsState {
   }
 
   /** Applies updates from other replicas, whose dependencies are all present. */
-  applyRemote(updates: readonly Uint8Array[], touched: Set<string> | undefined): void {
+  applyRemote(updates: readonly Uint8Array[], touched: Set<string> | undefined, isLimited = false): void {
     const { doc } = this;
     const { clientID } = doc;
     this.#applying = { touched };
     try {
       // What waits stays out of it: no event has it yet. If it may follow now, it does so as a local change.
-      this.apply(() => withoutWaiting(doc, () => updates.forEach((update) => integrate(doc, update))), REMOTE);
+      this.apply(
+        () => withoutWaiting(doc, () => updates.forEach((update) => integrate(doc, update))),
+        REMOTE,
+        isLimited,
+      );
       if (this.#copy?.follow(updates) === false) this.#copy = undefined;
       if (hasWaiting(doc)) this.apply(() => Y.applyUpdate(doc, NOTHING), undefined);
     } finally {
@@ -249,17 +274,31 @@ export class YjsState {
   }
 
   /**
-   * Applies external data with Yjs. Throws `MALFORMED` if Yjs refuses it. Exceptions from the program's listeners go to
-   * `listenerFailed`, and the update is still applied.
+   * Applies external data with Yjs, all of it or none. Throws `MALFORMED` if Yjs refuses it, and `LIMIT_EXCEEDED` if it nests too
+   * deeply. Exceptions from the program's listeners go to `listenerFailed`, and the update is still applied.
    */
-  apply(fn: () => void, origin: unknown): void {
-    let refusal: { readonly cause: unknown } | undefined;
-    const attempt = (): void => {
-      try {
-        fn();
-      } catch (cause) {
-        refusal = { cause };
-      }
+  apply(fn: () => void, origin: unknown, isLimited = true): void {
+    const { doc } = this;
+    const [isNested, roots] = [doc._transaction !== null, doc.share.size];
+    let refusal: CrdtError | undefined;
+    const attempt = (change: Y.Transaction): void => {
+      const savepoint = isNested ? savepointIn(change) : { clocks: change.beforeState };
+      if (isLimited && !isNested) checked.add(change);
+      const run = (): CrdtError | undefined => {
+        let error: CrdtError;
+        try {
+          fn();
+          if (!isLimited || !nestsTooDeeply(doc, savepoint.clocks)) return undefined;
+          error = tooDeep();
+        } catch (cause) {
+          error = malformed("Yjs refuses an update", cause);
+        }
+        rollBack(change, savepoint);
+        for (const [name, root] of [...doc.share].slice(roots))
+          if (root.constructor === Y.AbstractType) doc.share.delete(name);
+        return error;
+      };
+      refusal = sparingWaiting(doc, run);
     };
     try {
       Y.transact(this.doc, attempt, origin, false);
@@ -267,7 +306,7 @@ export class YjsState {
       if (this.listenerFailed === undefined) throw error;
       this.listenerFailed(error);
     }
-    if (refusal !== undefined) throw malformed("Yjs refuses an update", refusal.cause);
+    if (refusal !== undefined) throw refusal;
   }
 
   /**
@@ -281,13 +320,34 @@ export class YjsState {
 }
 
 /** Applies updates of others, all of them or none. */
-export function applyUpdates(state: YjsState, updates: readonly Uint8Array[], touched: Set<string> | undefined): void {
+export function applyUpdates(
+  state: YjsState,
+  updates: readonly Uint8Array[],
+  touched: Set<string> | undefined,
+  isLimited = false,
+): void {
   const known = stateVectorOf(state.doc);
   for (const update of updates) {
     const gap = findGap(update, known);
     if (gap !== undefined) throw malformed(gap);
   }
-  state.applyRemote(updates, touched);
+  state.applyRemote(updates, touched, isLimited);
+}
+
+/**
+ * Runs an attempt to apply an update. Yjs also applies the updates that have waited for it. If only those fail, they are dropped,
+ * because they would otherwise block the update of another editor.
+ */
+function sparingWaiting({ store }: Y.Doc, attempt: () => CrdtError | undefined): CrdtError | undefined {
+  const { pendingStructs: structs, pendingDs } = store;
+  const pendingStructs = structs && { ...structs, missing: new Map(structs.missing) };
+  let error = attempt();
+  if (error !== undefined && structs !== null) {
+    Object.assign(store, { pendingStructs: null, pendingDs: null });
+    error = attempt();
+  }
+  if (error !== undefined) Object.assign(store, { pendingStructs, pendingDs });
+  return error;
 }
 
 function isOpen(transaction: Transaction): boolean {

@@ -1,6 +1,8 @@
 /** Updates of Yjs: what is in them, and whether a document can take them. */
 import * as Y from "yjs";
 import { Reader, malformed } from "../codec.ts";
+import { tooDeep } from "./nesting.ts";
+import { deleteWithoutOverflow } from "./yjs-nesting.ts";
 
 /** Clocks by client: how much of each a document has. */
 export interface StateVector {
@@ -48,6 +50,8 @@ function decode(update: Uint8Array): Decoded {
   try {
     return Y.decodeUpdate(update);
   } catch (cause) {
+    // Yjs reads values recursively.
+    if (/call stack|recursion/.test(String(cause))) throw malformed(tooDeep().message, cause);
     throw malformed("not an update of Yjs", cause);
   }
 }
@@ -168,6 +172,7 @@ export function encodeYjsState(doc: Y.Doc, since?: Uint8Array): Uint8Array {
  * events. What waits for other updates is left out.
  */
 export function loadState(doc: Y.Doc, update: Uint8Array, origin?: unknown): void {
+  deleteWithoutOverflow(doc);
   withoutWaiting(doc, () => {
     doc.transact((change) => {
       try {

@@ -20,6 +20,7 @@ import { Reader, Writer, malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import { registerRebaser } from "../rebase/documents.ts";
 import type { CrdtType, DocumentWatcher, Stamp } from "../type.ts";
+import { limitedActor } from "./nesting.ts";
 import { explainYjsError } from "./yjs-copies.ts";
 import { forgetLostKeys } from "./yjs-divide.ts";
 import { yjsRebaser } from "./yjs-rebaser.ts";
@@ -80,8 +81,8 @@ export interface YjsView {
 /** Changes a document through `doc`, with the usual Yjs API. */
 export type YjsMutator = YjsView;
 
-function applyDelta(state: YjsState, delta: Uint8Array, _at: Stamp, touched?: Set<string>): void {
-  applyUpdates(state, readUpdates(delta), touched);
+function applyDelta(state: YjsState, delta: Uint8Array, at: Stamp, touched?: Set<string>): void {
+  applyUpdates(state, readUpdates(delta), touched, limitedActor(state) === at.actor);
 }
 
 function joinState(state: YjsState, body: Uint8Array, touched: Set<string> | undefined): void {

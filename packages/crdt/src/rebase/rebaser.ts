@@ -265,3 +265,12 @@ export const rebasers: WeakMap<object, (type: AnyCrdtType) => Rebaser<never> | u
 export function rebaserOf(type: AnyCrdtType): Rebaser<unknown> | undefined {
   return rebasers.get(Reflect.get(type, "apply"))?.(type) as Rebaser<unknown> | undefined;
 }
+
+/**
+ * Whether the application's own code applies the events of a type.
+ *
+ * @internal For the other packages of this project.
+ */
+export function isCustomType(type: AnyCrdtType): boolean {
+  return !rebasers.has(Reflect.get(type, "apply")) && type.isKeyless === undefined;
+}

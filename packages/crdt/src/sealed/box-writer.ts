@@ -60,6 +60,7 @@ export class BoxWriter {
   rollBack(): void {
     this.delta.reset();
     if (this.#opened.type.settle === undefined) this.touched.clear();
+    this.#opened.restore();
   }
 
   /** Emits one box with what the inner type has written, if anything. */

@@ -1,5 +1,6 @@
 // Decrypts boxes into the state of the inner type, in the order that their contents state.
 import type { Actor } from "../actor.ts";
+import { isCustomType } from "../rebase/rebaser.ts";
 import type { AnyCrdtType } from "../type.ts";
 import { VersionVector } from "../vector.ts";
 import { type BoxSet, boxesOf } from "./box-set.ts";
@@ -133,12 +134,23 @@ export class Opened {
         return false;
       }
     } catch {
-      // Types apply all of a delta or none of it.
+      this.restore();
       this.#locked.push(box);
       return false;
     }
     this.follow(open);
     return true;
+  }
+
+  /** Builds the state of a custom type again from the open boxes, because the type may have thrown halfway. */
+  restore(): void {
+    const { boxes, type, vector } = this;
+    if (!isCustomType(type) || type.watch !== undefined) return;
+    const isOpen = ({ actor, seq }: Box): boolean => vector.covers(actor, seq);
+    const open = { ...boxes, checkpoints: boxes.checkpoints.filter(isOpen), changes: boxes.changes.filter(isOpen) };
+    const rebuilt = new Opened(open, type, this.keys);
+    // A checkpoint that is not open may have replaced some of them.
+    if (rebuilt.vector.includes(vector)) this.state = rebuilt.state;
   }
 
   #applyWaiting(touched: Set<string> | undefined): void {

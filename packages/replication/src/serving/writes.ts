@@ -7,6 +7,7 @@ import {
   VersionVector,
   actorNode,
   hybridTime,
+  limitNesting,
   parseActor,
 } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
@@ -262,7 +263,9 @@ export class ClientWrites {
     try {
       const { guard } = this.#environment;
       if (group.engine !== undefined) guard.budgets?.chargeRun(user, group.engine, run);
-      const received = guard.record(user, group, () => group.engine?.receive(run, client.id, false), run.actor);
+      const receive = () =>
+        limitNesting(group.engine?.state, run.actor, () => group.engine?.receive(run, client.id, false));
+      const received = guard.record(user, group, receive, run.actor);
       if (received?.isNew === true) client.counts.events += run.count;
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;

@@ -1,6 +1,6 @@
 // The engine of one active group: orders its events and applies them to its CRDT.
 import type { Actor, AnyCrdtType, Encryption, HybridTime } from "@coppice/crdt";
-import { rebaserOf, recount, VersionVector } from "@coppice/crdt";
+import { CrdtError, isCustomType, malformed, rebaserOf, recount, VersionVector } from "@coppice/crdt";
 import { type GroupMeta, type GroupSnapshot, formatGroupId } from "@coppice/storage";
 import type { PeerId } from "../../transport.ts";
 import type { Steps } from "../steps.ts";
@@ -22,6 +22,7 @@ import { type Run, RunWalk, decodeRuns } from "../events/run.ts";
 import { type RunEvent, eventsOfAll, prefixOf } from "../events/run-parts.ts";
 import { decodeAhead, upcomingDeltas } from "../events/upcoming.ts";
 import { RecentRuns } from "./recent-runs.ts";
+import { RestorePoint } from "./restore-point.ts";
 import { type Unacknowledged, unacknowledged } from "./unacknowledged.ts";
 
 /** What an engine is given by its node. */
@@ -65,6 +66,10 @@ export class GroupEngine extends GroupState {
   #incarnation: Incarnation | undefined;
   /** From the first write of a tick to its end. */
   #own: OwnEvents | undefined;
+  /** Of a custom type, from its first change on. */
+  #restorePoint: RestorePoint | undefined;
+  /** The type has also thrown while its state was restored. Until a retry succeeds, the state is not changed, stored or sent. */
+  #isTainted = false;
   #fresh: FreshRun[] = NO_FRESH;
   #received: { readonly version: number; readonly body: Uint8Array } | undefined;
   #pending: PendingBuffer = NOTHING_PENDING;
@@ -209,6 +214,8 @@ export class GroupEngine extends GroupState {
   /** The same after events of others. Yjs tidies up formatting then: from a reader that would be a refused write. */
   #settleRemote(): void {
     if (this.type.settle === undefined) return;
+    // An encrypted type may have restored its inner state.
+    if (this.type.encryption) this.viewType = undefined;
     if (!this.#isSettlingReader()) return void this.settleType();
     const own = this.#ownEvents();
     if (own.discardSettled(this.type, this.state)) this.#environment.altered(this.key);
@@ -310,8 +317,54 @@ export class GroupEngine extends GroupState {
 
   /** Items of the state were freed without an event; see `collectGarbage`. */
   collected(): void {
+    if (!this.#isTainted) this.#restorePoint = undefined;
     this.#changed("local");
     this.unjournalledVersion = this.version;
+  }
+
+  /** Call before the type changes the state. */
+  #prepareRestore(): void {
+    if (!this.#isIntact())
+      throw malformed(`the type ${this.typeName} fails on events that it has accepted; correct its apply and decode`);
+    // Own events of this tick reach the restore point only as a run, so it must not have them already.
+    if (this.#own !== undefined || this.#restorePoint?.isFull === false) return;
+    this.#restorePoint = RestorePoint.of(this.type, this.state);
+  }
+
+  /** Removes what a custom type has left of a failed change. Returns false if the type throws again. */
+  #restoreState(): boolean {
+    if (!isCustomType(this.type.encryption?.inner ?? this.type)) return true;
+    // This also drops the mutator of the former state.
+    this.#seal();
+    this.viewType = undefined;
+    const live = this.state;
+    try {
+      this.state = this.#restorePoint?.restore(live) ?? live;
+    } catch {
+      return false;
+    }
+    if (this.state !== live) this.#watchType();
+    return true;
+  }
+
+  /** The same for an event or a state of another node. Returns the error to throw. */
+  #refuse(error: unknown): unknown {
+    this.#isTainted = !this.#restoreState();
+    if (error instanceof CrdtError || this.#restorePoint === undefined) return error;
+    return malformed(`the type ${this.typeName} refuses an update: ${String(error)}`, error);
+  }
+
+  #isIntact(): boolean {
+    this.#isTainted &&= !this.#restoreState();
+    return !this.#isTainted;
+  }
+
+  override snapshot(): GroupSnapshot | undefined {
+    return this.#isIntact() ? super.snapshot() : undefined;
+  }
+
+  override stateFor(vector: VersionVector): StateTransfer | undefined {
+    return this.#isIntact() ? super.stateFor(vector) : undefined;
   }
 
   // Writing
@@ -335,6 +388,7 @@ export class GroupEngine extends GroupState {
   /** Opens an event, to be ended before the code that runs gives way to any other; returns its mutator. */
   begin(type: AnyCrdtType): unknown {
     this.settleType();
+    this.#prepareRestore();
     return this.#ownEvents().begin(type, this.state, this.#touchedIfWatched("local"), this.unconfirmedFrom);
   }
 
@@ -374,7 +428,9 @@ export class GroupEngine extends GroupState {
     // An encrypted type makes its event only below. Ending an empty tick here would drop the event's note.
     if (!(this.type.encryption && this.type.settle)) this.#wrote(own, before);
     // Yjs cannot roll back. Its change returns as one that came without a mutator, and is divided.
-    return this.settleType();
+    const fits = this.settleType();
+    if (!keep) this.#restoreState();
+    return fits;
   }
 
   /** Whether a `mutate` callback runs. */
@@ -420,8 +476,8 @@ export class GroupEngine extends GroupState {
     via?: PeerId,
   ): { readonly isNew: boolean; readonly hasGap: boolean } {
     this.#checkIncarnation(run.actor, run.lastSeq);
-    // What an editor has typed must not be dropped with the tidying up.
-    if (this.#isSettlingReader()) this.settleType();
+    // What an editor has typed must not be dropped with the tidying up, or with a restored state.
+    if (this.#isSettlingReader() || isCustomType(this.type)) this.settleType();
     const before = this.version;
     this.#accept({ run, source, repaired, via });
     this.#settleRemote();
@@ -482,6 +538,7 @@ export class GroupEngine extends GroupState {
     const end = this.past.uncovered(run, first);
     if (end <= first) return false;
     const walk = new RunWalk(run, first, end);
+    this.#prepareRestore();
     try {
       this.#applyWalk(walk);
     } catch (error) {
@@ -494,7 +551,7 @@ export class GroupEngine extends GroupState {
         else this.record({ ...fresh, run: applied });
         this.#changed("remote");
       }
-      throw error;
+      throw this.#refuse(error);
     }
     this.#follow(run, first, end, walk.time);
     // A run whose first part was applied earlier was recorded then, and its bytes hold the rest too.
@@ -519,6 +576,7 @@ export class GroupEngine extends GroupState {
   /** The events of a run from index `from` up to `to`, the last of them of `time`, are in the state. */
   #follow(run: Run, from: number, to: number, time: HybridTime): void {
     this.past.follow(run, from, to);
+    this.#restorePoint?.add(run, from, to);
     this.clock.observe(time);
   }
 
@@ -529,7 +587,7 @@ export class GroupEngine extends GroupState {
    */
   joinState(theirs: StateTransfer, decoded?: unknown): boolean {
     if (this.past.vector.includes(theirs.vector)) return false;
-    if (this.#isSettlingReader()) this.settleType();
+    if (this.#isSettlingReader() || isCustomType(this.type)) this.settleType();
     const { issued } = this;
     if (issued !== undefined) this.#checkIncarnation(issued.actor, theirs.vector.get(issued.actor));
     this.#seal();
@@ -540,8 +598,14 @@ export class GroupEngine extends GroupState {
       this.#fresh = NO_FRESH;
     } else {
       const touched = this.#touchedIfWatched("remote");
-      if (decoded === undefined) this.type.join(this.state, theirs.body, this.past.vector, theirs.vector, touched);
-      else this.stepwise?.join(this.state, decoded, this.past.vector, theirs.vector, touched);
+      this.#prepareRestore();
+      try {
+        if (decoded === undefined) this.type.join(this.state, theirs.body, this.past.vector, theirs.vector, touched);
+        else this.stepwise?.join(this.state, decoded, this.past.vector, theirs.vector, touched);
+      } catch (error) {
+        throw this.#refuse(error);
+      }
+      this.#restorePoint = undefined;
       this.#recount(theirs.vector);
     }
     this.bytes += theirs.body.length;
@@ -652,6 +716,7 @@ export class GroupEngine extends GroupState {
     this.#own = undefined;
     const run = own.take();
     if (run === undefined) return;
+    this.#restorePoint?.add(run, 0, run.count);
     this.record({ run: this.unacknowledged.add(run), source: undefined, repaired: false });
     this.#environment.wrote(this.key, run, true);
   }

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type * as Automerge from "@automerge/automerge";
+import { CrdtError, limitAutomergeChanges } from "@coppice/crdt";
 import type { AutomergeMutator, AutomergeView } from "@coppice/crdt/automerge";
 import { type Replica, ReplicationError } from "@coppice/replication";
 import { ServerError } from "../../error.ts";
@@ -226,7 +227,7 @@ export class AutomergeRoom {
     if (!this.#hasAllOf(message)) {
       if (client.mayWrite() || automerge.decodeSyncMessage(message).changes.length === 0) return false;
       // A reader's changes must not get into the copy, so they are judged on another one.
-      const [trial] = automerge.receiveSyncMessage(automerge.clone(this.#copy), automerge.initSyncState(), message);
+      const [trial] = this.#receiveInto(automerge.clone(this.#copy), automerge.initSyncState(), message);
       if (!followMark(automerge, trial, automerge.getChanges(this.#copy, trial), this.#mark)) return true;
     }
     this.#current.add(client);
@@ -237,15 +238,21 @@ export class AutomergeRoom {
     return this.#automerge.hasHeads(this.#copy, this.#automerge.decodeSyncMessage(message).heads);
   }
 
+  #receiveInto(doc: Automerge.Doc<Content>, state: Automerge.SyncState, message: Uint8Array) {
+    const automerge = this.#automerge;
+    return limitAutomergeChanges(automerge.getBackend(doc), () => automerge.receiveSyncMessage(doc, state, message));
+  }
+
   /** Brings the changes of a sync message into the copy. */
   #take(message: Uint8Array, state: Automerge.SyncState): Automerge.SyncState {
     try {
-      const [copy, next] = this.#automerge.receiveSyncMessage(this.#copy, state, message);
+      const [copy, next] = this.#receiveInto(this.#copy, state, message);
       this.#copy = copy;
       return next;
     } catch (cause) {
       // It may hold a part of what was refused.
       this.#copy = this.#copied();
+      if (cause instanceof CrdtError) throw cause;
       throw new ServerError("INVALID_REQUEST", "Automerge refuses a sync message", { cause });
     }
   }

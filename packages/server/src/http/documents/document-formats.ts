@@ -1,5 +1,6 @@
 /** Documents as the libraries they come from read and write them. */
 import type * as Automerge from "@automerge/automerge";
+import { CrdtError, limitAutomergeChanges } from "@coppice/crdt";
 import type { AutomergeMutator, AutomergeView } from "@coppice/crdt/automerge";
 import type { YjsMutator, YjsView } from "@coppice/crdt/yjs";
 import type * as CoppiceYjs from "@coppice/crdt/yjs";
@@ -79,7 +80,10 @@ function automergeFormat(automerge: typeof Automerge): DocumentFormat {
     },
     apply: (mutator, update) => {
       const document = mutator as AutomergeMutator<Content>;
-      const copy = applying(() => automerge.loadIncremental(automerge.clone(document.doc), update));
+      const clone = automerge.clone(document.doc);
+      const copy = applying(() =>
+        limitAutomergeChanges(automerge.getBackend(clone), () => automerge.loadIncremental(clone, update)),
+      );
       if (automerge.getMissingDeps(copy, []).length > 0) {
         throw new ServerError("INVALID_OPERATION", "the body depends on changes that this node lacks: send those, too");
       }
@@ -101,6 +105,7 @@ function applying<R>(apply: () => R): R {
   try {
     return apply();
   } catch (cause) {
+    if (cause instanceof CrdtError && cause.code === "LIMIT_EXCEEDED") throw cause;
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw new ServerError("INVALID_OPERATION", `the body is not a valid update for this document: ${reason}`, {
       cause,

@@ -154,3 +154,33 @@ test("bytes must be declared as such, and JSON is not taken for them", async () 
   const reader = await post(served, "y/document?type=yjs", update, { authorization: `Bearer ${READ_TOKEN}` });
   expect(reader).toMatchObject({ status: 403 });
 });
+
+test("Automerge changes that nest too deeply are refused, also if each adds only some levels", async () => {
+  const served = await serve({ types }, { types });
+  const levels = (from: number, length: number, deps: string[]): Uint8Array => {
+    const parents = Array.from({ length }, (_, index) => (from + index === 0 ? "_root" : `${from + index}@aa`));
+    const ops = parents.map((obj) => ({ action: "makeMap", obj, key: "a", pred: [] }));
+    return A.encodeChange({ actor: "aa", seq: deps.length + 1, startOp: from + 1, time: 0, message: null, deps, ops });
+  };
+  const send = (change: Uint8Array) => post(served, "a/document?type=automerge", change);
+  const first = levels(0, 100, []);
+  const deps = [A.decodeChange(first).hash];
+  expect(await send(first)).toMatchObject({ status: 200 });
+  for (const length of [413, 8000])
+    expect(await send(levels(100, length, deps))).toMatchObject({ body: { code: "LIMIT_EXCEEDED" } });
+  expect(await send(levels(100, 1, deps))).toMatchObject({ status: 200 });
+});
+
+test.for([513, 30_000])("a Yjs import of %i levels is refused as a whole", async (levels) => {
+  const served = await serve({ types }, { types });
+  const replica = await served.node.open(["a", "b"], yjsDoc({ note: "text" }));
+  const [deep, flat] = [new Y.Doc(), new Y.Doc()];
+  for (const doc of [deep, flat]) doc.getText("note").insert(0, "Hello");
+  deep.transact(() =>
+    Array.from({ length: levels }).reduce<Y.Map<unknown>>((map) => map.set("a", new Y.Map()), deep.getMap()),
+  );
+  const send = (doc: Y.Doc) => post(served, "a%2Fb/document?type=yjs", Y.encodeStateAsUpdate(doc));
+  expect(await send(deep)).toMatchObject({ body: { code: "LIMIT_EXCEEDED" } });
+  expect(await send(flat)).toMatchObject({ status: 200 });
+  expect(replica.value()).toEqual({ note: "Hello" });
+});
