@@ -160,7 +160,16 @@ test("Automerge changes that nest too deeply are refused, also if each adds only
   const levels = (from: number, length: number, deps: string[]): Uint8Array => {
     const parents = Array.from({ length }, (_, index) => (from + index === 0 ? "_root" : `${from + index}@aa`));
     const ops = parents.map((obj) => ({ action: "makeMap", obj, key: "a", pred: [] }));
-    return A.encodeChange({ actor: "aa", seq: deps.length + 1, startOp: from + 1, time: 0, message: null, deps, ops });
+    return A.encodeChange({
+      actor: "aa",
+      seq: deps.length + 1,
+      startOp: from + 1,
+      time: 0,
+      author: null,
+      message: null,
+      deps,
+      ops,
+    });
   };
   const send = (change: Uint8Array) => post(served, "a/document?type=automerge", change);
   const first = levels(0, 100, []);
