@@ -15,6 +15,9 @@ import * as ownTesting from "./testing/index.ts";
 
 /** Marked `@internal`: what only the packages need of each other. */
 const INTERNAL = new Set([
+  "isCustomType",
+  "limitAutomergeChanges",
+  "limitNesting",
   "Acknowledged",
   "BaseGroupStore",
   "createMemberStore",
