@@ -241,7 +241,7 @@ test("a small change of Automerge with very many objects, on every route", async
 test("connections of automerge-repo that ask for thousands of documents", async () => {
   const { post, editor } = await start();
   const requests = times(1000, (index) => syncOf(index));
-  const editors = await Promise.all(times(12, () => editor("automerge-repo", JOIN, ...requests)));
+  const editors = await Promise.all(times(24, () => editor("automerge-repo", JOIN, ...requests)));
   expect(await Promise.race(editors.map(({ closed }) => closed))).toBe("RATE_LIMITED");
   expect(await post("ann", set("k", 1))).toBe(200);
 });

@@ -1,10 +1,10 @@
-// Reads as many groups of a batch as fit into one call. Only a few groups are loaded at a time, and none stays open.
+// Reads as many groups of a batch as fit into one call. None of them stays open.
 import type { Backlog, Pending } from "./backlog.ts";
 import { type Captured, type FeedEnvironment, capture, whileOpen } from "./capture.ts";
 import type { Ledger } from "./ledger.ts";
 
-/** Across all attempts of a feed. */
-const LOADS_MAX = 4;
+/** The groups that are loaded at a time. Those beyond what a call takes would be loaded in vain. */
+const [LOADS_MIN, LOADS_MAX] = [4, 100];
 /** While attempts hold this much of groups that exceed a call, further such groups wait. */
 const LARGE_BYTES_MAX = 8 << 20;
 const LARGE_WAIT_MS = 200;
@@ -26,8 +26,8 @@ export interface Reading {
 export class BatchReader {
   readonly #environment: ReaderEnvironment;
   readonly #backlog: Backlog;
-  readonly #waiting: (() => void)[] = [];
-  #loads = 0;
+  /** Follows the number of groups that have fitted into recent calls. */
+  #loads = LOADS_MIN;
   #largeBytes = 0;
 
   constructor(environment: ReaderEnvironment, backlog: Backlog) {
@@ -51,11 +51,11 @@ export class BatchReader {
     };
     const loaded = new Set(batch.filter(({ key }) => driver.core.groups.get(key)?.phase === "active"));
     const stored = batch.filter((pending) => !loaded.has(pending)).values();
-    // Each worker queues for one load at a time, so that a new change does not wait for a whole batch.
     const work = async (): Promise<void> => {
-      for (const pending of stored) if (!reading.isFull) await this.#inTurn(() => readOne(pending));
+      for (const pending of stored) await readOne(pending);
     };
-    await Promise.all([...Array.from(loaded, readOne), ...Array.from({ length: LOADS_MAX }, work)]);
+    await Promise.all([...Array.from(loaded, readOne), ...Array.from({ length: this.#loads }, work)]);
+    this.#loads = Math.min(LOADS_MAX, Math.max(reading.read.size, reading.isFull ? LOADS_MIN : this.#loads));
     for (const pending of batch) {
       if (dropped.has(pending)) this.#backlog.done(pending);
       else if (!reading.read.has(pending) && !reading.errors.has(pending)) {
@@ -92,12 +92,5 @@ export class BatchReader {
     if (pending.isLarge !== true || this.#largeBytes < LARGE_BYTES_MAX) return false;
     pending.retryAt = performance.now() + LARGE_WAIT_MS;
     return true;
-  }
-
-  async #inTurn(load: () => Promise<void>): Promise<void> {
-    if (this.#loads++ >= LOADS_MAX) await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    await load();
-    this.#loads--;
-    this.#waiting.shift()?.();
   }
 }

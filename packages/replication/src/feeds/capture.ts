@@ -100,6 +100,8 @@ export function capture({ driver, source, sink }: FeedEnvironment, ledger: Ledge
     state: engine.state,
     isReadable: !engine.hasUnknownType && engine.typeName !== "sealed",
   };
+  if (group !== undefined && due.from !== undefined && (sink.isWebhook || sink.type !== undefined))
+    driver.core.table.admission?.checkValue(group);
   const rows = sink.read({ group: id, keys: due.from === undefined ? [...named, ...refused] : undefined }, content);
   return {
     ...source.mark(key),

@@ -20,7 +20,9 @@ const NOTICE_MS = 10_000;
 /** The estimate for a large state is capped at this part of the heap, because text and bytes take far less than it says. */
 const ESTIMATE_PART_MAX = 1 / 2;
 /** Such a state is decoded for as long as this part is free. */
-const STEP_PART = 1 / 16;
+const STEP_PART = 1 / 32;
+/** What a value takes, as a part of its state. That of a document or a plain map shares most of its content with the state. */
+const VALUE_PARTS = { shared: 1 / 4, built: 3 / 4 };
 
 export class HeapAdmission implements LoadAdmission {
   readonly messages: HeldMessages;
@@ -71,8 +73,21 @@ export class HeapAdmission implements LoadAdmission {
   ): Promise<Result> {
     return new Promise((resolve, refuse) => {
       const attempt = async (): Promise<Result> => (checkAborted(signal), work());
+      // It has no steps, so it need not wait for those of others.
+      if (this.#room.fits(this.#estimate(bytes), { canWait: true })) return resolve(attempt());
       this.admit({ id, bytes, isWanted: () => signal?.aborted !== true, run: () => resolve(attempt()), refuse });
     });
+  }
+
+  checkValue(group: Group): void {
+    const { bytes = 0, isDocument = false, typeName } = group.engine ?? {};
+    if (this.#room.isAmple(EXPANSION * bytes)) return;
+    this.#room.spare(group);
+    const part = isDocument || typeName === "lwwmap" ? VALUE_PARTS.shared : VALUE_PARTS.built;
+    // The state is at most all that the heap holds. The first attempt may collect, and so lower that bound.
+    const fits = (): boolean =>
+      this.#room.fits(Math.min(EXPANSION * bytes, part * this.#room.heap.usedBytes()), { hasBegun: true });
+    if (!fits() && !fits()) throw this.#refusal(group.id);
   }
 
   activated(group: Group): void {
@@ -83,7 +98,7 @@ export class HeapAdmission implements LoadAdmission {
     for (let step = decoding.next(); ; step = decoding.next()) {
       if (step.done === true) return step.value;
       yield;
-      if (!this.#room.fits(this.#stepBytes)) throw this.#refusal(id);
+      if (!this.#room.fits(this.#stepBytes, { hasBegun: true })) throw this.#refusal(id);
     }
   }
 

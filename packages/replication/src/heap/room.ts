@@ -7,13 +7,18 @@ import { type Heap, heap as threadHeap } from "./heap.ts";
 /** A state takes from one to about this many times its encoded size. */
 export const EXPANSION = 64;
 
-// These are parts of the heap.
-/** Above this, V8 ends a process that spends most of its time on collections. */
-const CEILING = 0.8;
-/** Small requests may go this much higher, and those of an account that fills the heap stop this much lower. */
-const MARGIN = 0.1;
+/** The part of the heap that each kind of demand may fill. The gaps keep the later kinds working when the earlier ones have stopped. */
+const CEILINGS = {
+  heavy: 0.7,
+  heavyEdit: 0.75,
+  /** Above this, V8 ends a process that spends most of its time on collections. */
+  usual: 0.8,
+  small: 0.9,
+};
+const EDIT_BYTES = 64 * 1024;
+/** The part of the heap up to which a demand is small. */
 const SMALL = 1 / 256;
-/** A measurement is trusted until the heap has grown by this much. */
+/** A measurement is trusted until the heap has grown by this part. */
 const SLACK = 1 / 16;
 
 /** After a collection that has made no room, the next one waits this many times as long. */
@@ -23,6 +28,8 @@ const REST_MS_MIN = 500;
 export interface Demand {
   /** It is made for an account that has much data in memory. */
   readonly isHeavy?: boolean;
+  /** It continues work that would be lost. */
+  readonly hasBegun?: boolean;
   /** It can wait until idle groups have stored their checkpoints. */
   readonly canWait?: boolean;
 }
@@ -56,7 +63,7 @@ export class Room {
 
   /** Whether so many bytes fit for anybody, without any unloading. */
   isAmple(bytes: number): boolean {
-    return this.heap.usedBytes() + bytes <= (CEILING - MARGIN) * this.heap.bytesMax;
+    return this.heap.usedBytes() + bytes <= CEILINGS.heavy * this.heap.bytesMax;
   }
 
   spare(group: Group): void {
@@ -65,20 +72,27 @@ export class Room {
   }
 
   /** May unload groups, so the caller must have opened or spared those that it is working on. */
-  fits(bytes: number, { isHeavy = false, canWait = false }: Demand = {}): boolean {
+  fits(bytes: number, demand: Demand = {}): boolean {
     if (this.isAmple(bytes)) return true;
     this.trim();
     const { bytesMax, liveBytes } = this.heap;
-    const margins = Number(bytes <= SMALL * bytesMax) - Number(isHeavy);
-    const liveMax = (CEILING + margins * MARGIN) * bytesMax - bytes;
+    const { isHeavy = false, canWait = false } = demand;
+    const liveMax = this.#ceilingOf(bytes, demand) * bytesMax - bytes;
     const usedBytes = this.heap.usedBytes();
-    if (usedBytes <= liveMax || (liveBytes <= liveMax && usedBytes <= liveBytes + SLACK * bytesMax)) return true;
+    // The growth is mostly young garbage. Near the limit there is no room to be wrong about that.
+    const trustedBytes = Math.min(liveBytes + SLACK * bytesMax, CEILINGS.small * bytesMax - bytes);
+    if (usedBytes <= liveMax || (liveBytes <= liveMax && usedBytes <= trustedBytes)) return true;
     // Otherwise each refused write would unload the groups of all other users.
     if (liveMax <= 0 || (isHeavy && liveBytes > liveMax && this.#isResting())) return false;
     const leavingBytes = this.#unload(1, !canWait);
     // A collection takes time in proportion to what survives it.
     if (canWait && leavingBytes > this.#freedBytes) return false;
     return this.#isWorthCollecting(liveMax) && this.#collect(liveMax);
+  }
+
+  #ceilingOf(bytes: number, { isHeavy = false, hasBegun = false }: Demand): number {
+    if (isHeavy) return bytes <= EDIT_BYTES ? CEILINGS.heavyEdit : CEILINGS.heavy;
+    return hasBegun || bytes <= SMALL * this.heap.bytesMax ? CEILINGS.small : CEILINGS.usual;
   }
 
   /** Unloads the older half of the idle groups whenever a tight heap has grown further. V8 then collects them by itself. */
@@ -118,7 +132,7 @@ export class Room {
   #isWorthCollecting(liveMax: number): boolean {
     const [{ bytesMax, liveBytes }, { at, tookMs }] = [this.heap, this.#collected];
     const leastBytes = liveBytes - this.#freedBytes;
-    if (leastBytes > CEILING * bytesMax && performance.now() - at < 2 * tookMs) return false;
+    if (leastBytes > CEILINGS.usual * bytesMax && performance.now() - at < 2 * tookMs) return false;
     return leastBytes <= liveMax || !this.#isResting();
   }
 

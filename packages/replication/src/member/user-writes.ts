@@ -47,6 +47,12 @@ export class UserWrites {
     return admission?.admitsNow(bytes) === false ? admission.run(id, bytes, signal, write) : write();
   }
 
+  /** The value for a response. Throws `MEMORY_SHORT`. */
+  wholeValue(replica: AnyReplica): unknown {
+    this.#driver.core.table.admission?.checkValue(known(this.#driver, replica.id));
+    return replica.value();
+  }
+
   /** Call before a group is opened for a user's write, which would create it with that type. */
   checkType(user: User | undefined, id: GroupId, typeName: string): void {
     const key = encodeGroupId(id);

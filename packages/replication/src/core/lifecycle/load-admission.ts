@@ -26,6 +26,8 @@ export interface LoadAdmission {
   admit(load: Load): void;
   /** The same steps, which throw `MEMORY_SHORT` instead of exhausting the heap. */
   watch<Result>(id: GroupId, decoding: Steps<Result>): Steps<Result>;
+  /** Throws `MEMORY_SHORT` if the whole value of a loaded group may not fit beside its state. */
+  checkValue(group: Group): void;
   /** A group was loaded, and those who have waited for it are about to use it. */
   activated(group: Group): void;
 }

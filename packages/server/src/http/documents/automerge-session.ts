@@ -35,9 +35,10 @@ export function peerMetadata(nodeId: string): PeerMetadata {
   return { storageId: storageId.join("-"), isEphemeral: false };
 }
 
-/** What sessions share. */ /** A message may be compressed, so its changes are assumed to be up to this many times as large. */
+/** A message may be compressed, so its changes are assumed to be up to this many times as large. */
 const INFLATION = 16;
 
+/** What sessions share. */
 export interface AutomergeEnvironment extends Pick<RouteContext, "node" | "userWrites" | "fleet" | "budgets"> {
   readonly rooms: Rooms<AutomergeRoom>;
   readonly metadata: PeerMetadata;

@@ -90,7 +90,7 @@ export class WatchHub {
     const existing = this.#groups.get(group.key);
     if (existing !== undefined) return await existing;
     const opening = openReplica(this.#context, group).then(
-      (replica) => new GroupWatch(this.#context.budgets, replica, () => this.#groups.delete(group.key)),
+      (replica) => new GroupWatch(this.#context, replica, () => this.#groups.delete(group.key)),
     );
     this.#groups.set(group.key, opening);
     try {
@@ -127,13 +127,13 @@ class GroupWatch {
   readonly #id: string;
   readonly #onEmpty: () => void;
   readonly #timer: NodeJS.Timeout;
-  readonly #budgets: RouteContext["budgets"];
+  readonly #context: RouteContext;
   readonly #watchers = new Map<Watcher, WatcherState>();
   #event: WatchEvent | undefined;
   #isClosed = false;
 
-  constructor(budgets: RouteContext["budgets"], replica: Replica<unknown, unknown, unknown>, onEmpty: () => void) {
-    this.#budgets = budgets;
+  constructor(context: RouteContext, replica: Replica<unknown, unknown, unknown>, onEmpty: () => void) {
+    this.#context = context;
     this.#replica = replica;
     this.#id = formatGroupId(replica.id);
     this.#onEmpty = onEmpty;
@@ -211,8 +211,8 @@ class GroupWatch {
   #write(): WatchEvent {
     const id = this.#replica.digest();
     const value = (): unknown => {
-      const json = toJson(this.#replica.value());
-      this.#budgets?.checkSize(jsonBytes(json));
+      const json = toJson(this.#context.userWrites.wholeValue(this.#replica));
+      this.#context.budgets?.checkSize(jsonBytes(json));
       return json;
     };
     return {

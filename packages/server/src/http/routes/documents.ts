@@ -148,9 +148,10 @@ async function apply(
   // What is stored under another type than is asked for is refused as it is opened.
   const crdt = context.types.get(type ?? name);
   context.userWrites.checkType(user, id, crdt.name);
-  return await withDeadline(context, WAIT_MS, async (signal) => {
-    const replica = await openFound(context, id, crdt, { signal });
-    const update = async () => {
+  // The wait for memory does not shorten that for the acknowledgement.
+  return await withDeadline(context, context.waitMsMax, async (admitting) => {
+    const replica = await openFound(context, id, crdt, { signal: admitting });
+    const update = async (signal: AbortSignal) => {
       grant.checkValid();
       checkConditions(headers, isNew && replica.status.events === 0 ? undefined : replica.digest());
       const mutate = () =>
@@ -166,7 +167,9 @@ async function apply(
     try {
       const review = context.userWrites.review(user, body.length, () => id);
       if (review !== undefined) await review;
-      return await context.userWrites.withRoom(id, body.length, signal, update);
+      return await context.userWrites.withRoom(id, body.length, admitting, () =>
+        withDeadline(context, WAIT_MS, update),
+      );
     } finally {
       replica.close();
     }

@@ -207,7 +207,7 @@ function valueRoute(app: FastifyInstance, context: RouteContext): void {
         const tag = entityTag(digest);
         void reply.headers({ ...REVALIDATED, etag: tag });
         if (isKnown(headers["if-none-match"], tag)) return reply.code(304).send();
-        const value = writingJson(() => toJson(pick(replica.value(), query.key)));
+        const value = writingJson(() => toJson(pick(context.userWrites.wholeValue(replica), query.key)));
         writingJson(() => context.budgets?.sent(reply, value));
         return { id: formatGroupId(status.id), type: status.type, digest, value };
       });

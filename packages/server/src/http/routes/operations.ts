@@ -215,7 +215,7 @@ async function replay(
           "a restore has dropped this write; to make it again, use a new key",
         );
       return request.value === true
-        ? { ...outcome, digest: replica.digest(), value: toJson(replica.value()) }
+        ? { ...outcome, digest: replica.digest(), value: toJson(context.userWrites.wholeValue(replica)) }
         : outcome;
     });
   } catch (error) {
@@ -288,7 +288,7 @@ async function mutate(
   if (claim !== undefined && user !== undefined)
     context.userWrites.accounts?.keep(user, RECEIPT_BYTES + jsonBytes(write.result));
   try {
-    const value = request.value === true ? { value: toJson(replica.value()) } : {};
+    const value = request.value === true ? { value: toJson(context.userWrites.wholeValue(replica)) } : {};
     context.budgets?.sent(reply, value);
     if (!hasChanged) {
       // A receipt must not survive a crash without the value that these operations have found.
