@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNode } from "coppice";
 import { levelStorage } from "coppice/level";
+import { libp2pTransport } from "coppice/libp2p";
 import { yjsDoc } from "coppice/yjs";
 import { expect, onTestFinished, test } from "vitest";
 import * as Y from "yjs";
@@ -88,11 +89,16 @@ test("it takes them in, recovers, serves, exports and feeds them, and brings up 
 test("a document that is larger than the heap is refused, and the others are served", async () => {
   const folder = mkdtempSync(join(tmpdir(), "coppice-heap-"));
   onTestFinished(() => rmSync(folder, { recursive: true, maxRetries: 3 }));
-  const writer = await createNode({ storage: levelStorage(folder) });
+  const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: "any" });
+  const writer = await createNode({ storage: levelStorage(join(folder, "a")), transport });
   for (const [name, lines] of Object.entries({ large: HEAP_MIB * 800, small: 2000 }))
     await (await writer.open(["notes", name], yjsDoc())).mutate(({ doc }) => Y.applyUpdate(doc, richText(lines)));
-  await writer.close();
-  const { call } = await start({ folder });
+  const member = await start({ folder: join(folder, "b"), peer: writer.addresses()[0] ?? "" });
+  await expect
+    .poll(() => member.ask("status"))
+    .toMatchObject({ held: 1, notices: expect.arrayContaining(["MEMORY_SHORT"]) });
+  await Promise.all([writer.close(), member.kill()]);
+  const { call } = await start({ folder: join(folder, "a") });
   expect(await (await call("groups/notes%2Flarge/value")).json()).toMatchObject({ status: 503, code: "MEMORY_SHORT" });
   expect((await call("groups/notes%2Fsmall/value")).status).toBe(200);
 });

@@ -10,7 +10,7 @@ import { type CrdtType, type Transaction, Writer } from "@coppice/crdt";
 
 import { createClient, createNode, lwwMap, memoryStorage } from "coppice";
 import { automergeDoc } from "coppice/automerge";
-import { transact } from "coppice/collections";
+import { defineTable, openTable, transact, unchecked } from "coppice/collections";
 import { levelStorage } from "coppice/level";
 import { webSocketTransport } from "coppice/websocket";
 import { expect, onTestFinished, test } from "vitest";
@@ -117,10 +117,13 @@ test.each([
 ])("%s of a client with millions of objects", async (_, groups, keys, length) => {
   const { post, link, messages } = await start();
   const bob = await link();
-  const maps = await Promise.all(times(groups, (index) => bob.open(["notes", "bob", index], lwwMap())));
+  const schema = unchecked<{ id: number; objects: object[] }>();
+  const tables = await Promise.all(
+    times(groups, (index) => openTable(bob, defineTable({ name: `table${index}`, key: "id", schema }))),
+  );
   const objects = times(length, () => ({}));
   await transact(() => {
-    for (const notes of maps) void notes.mutate((map) => void times(keys, (key) => map.set(String(key), objects)));
+    for (const table of tables) times(keys, (id) => table.put({ id, objects }));
   });
   await expect.poll(() => messages.join()).toContain("memory");
   expect(await post("ann", set("k", 1))).toBe(200);

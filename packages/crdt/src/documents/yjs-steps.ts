@@ -19,9 +19,9 @@ export function addSteps(
   updateOf: (body: Uint8Array) => Uint8Array,
 ): void {
   decode.load = function* (body, stepBytes) {
-    const state = create();
+    const [state, partsMax] = [create(), Math.ceil(stepBytes / PART_BYTES)];
     try {
-      yield* fill(state.doc, Y.decodeUpdate(updateOf(body)), Math.ceil(stepBytes / PART_BYTES));
+      yield* fill(state.doc, yield* decodeInSteps(updateOf(body), partsMax), partsMax);
     } catch {
       // Yjs decides what becomes of an irregular state, such as one with updates that wait for others.
       return decode(body);

@@ -53,12 +53,12 @@ export class HeapAdmission implements LoadAdmission {
     });
   }
 
-  admitsNow(bytes: number): boolean {
-    return !this.#awaitsSteps(bytes) && this.#room.fits(this.#estimate(bytes), { canWait: true });
+  admitsNow(bytes: number, leastBytes = 0): boolean {
+    return !this.#awaitsSteps(bytes) && this.#room.fits(Math.max(leastBytes, this.#estimate(bytes)), { canWait: true });
   }
 
   admit(load: Load): void {
-    if (this.admitsNow(load.bytes)) return load.run();
+    if (this.admitsNow(load.bytes, load.leastBytes)) return load.run();
     if (this.#driver.isStopped) return load.refuse(closed());
     this.#waiting.set(load, performance.now());
     this.#timer ??= setTimeout(() => this.#look());
@@ -98,7 +98,9 @@ export class HeapAdmission implements LoadAdmission {
     for (let step = decoding.next(); ; step = decoding.next()) {
       if (step.done === true) return step.value;
       yield;
-      if (!this.#room.fits(this.#stepBytes, { hasBegun: true })) throw this.#refusal(id);
+      if (this.#room.fits(this.#stepBytes, { hasBegun: true })) continue;
+      this.#room.abandoned();
+      throw this.#refusal(id);
     }
   }
 
@@ -138,14 +140,14 @@ export class HeapAdmission implements LoadAdmission {
     this.#timer = this.#waiting.size === 0 ? undefined : setTimeout(() => this.#look(), hasMoved ? 0 : LOOK_MS);
   }
 
-  #fitsAfter({ bytes, waitMs = WAIT_MS }: Load, waitedMs: number): boolean {
+  #fitsAfter({ bytes, leastBytes = 0, waitMs = WAIT_MS }: Load, waitedMs: number): boolean {
     if (waitedMs < waitMs && this.#awaitsSteps(bytes)) return false;
     const canWait = waitedMs < Math.min(PATIENCE_MS, waitMs);
-    const estimate = this.#estimate(bytes);
+    const [estimate, least] = [Math.max(leastBytes, this.#estimate(bytes)), Math.max(leastBytes, this.#stepBytes)];
     if (this.#room.fits(estimate, { canWait })) return true;
     // An estimate is no reason to refuse. Once nothing else is about to make room, one large state at a time is tried.
     const isQuiet = waitedMs > 0 && this.#driver.core.pipeline.isIdle;
-    return estimate > this.#stepBytes && (isQuiet || !canWait) && this.#room.fits(this.#stepBytes, { canWait });
+    return estimate > least && (isQuiet || !canWait) && this.#room.fits(least, { canWait });
   }
 
   #refusal(id: GroupId): ReplicationError {
@@ -158,7 +160,12 @@ export class HeapAdmission implements LoadAdmission {
       this.#noticedAt = performance.now();
       this.#driver.notice("MEMORY_SHORT", message, { group: id });
     }
-    return new ReplicationError("MEMORY_SHORT", message);
+    // A stack trace refers to its callers. The group keeps the error, and would so keep the abandoned state.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
+    const error = new ReplicationError("MEMORY_SHORT", message);
+    Error.stackTraceLimit = stackTraceLimit;
+    return error;
   }
 }
 

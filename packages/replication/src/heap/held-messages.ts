@@ -5,6 +5,8 @@ import type { Peer } from "../core/peers/peer.ts";
 import type { MessageHolder } from "../core/sync/peer-protocol.ts";
 import type { Message } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
+import { EXPANSION, room } from "./room.ts";
+import { yjsMemory } from "./yjs-memory.ts";
 
 /** After this, a message is dropped as if it were lost, and a later comparison requests its content again. */
 const WAIT_MS = 3000;
@@ -41,7 +43,7 @@ export class HeldMessages implements MessageHolder {
 
   #fits(message: Message): boolean {
     const bytes = contentBytes(message);
-    return bytes === 0 || this.#admission.admitsNow(bytes);
+    return bytes === 0 || this.#admission.admitsNow(bytes, leastBytes(message));
   }
 
   #isLinked(peer: Peer): boolean {
@@ -69,6 +71,7 @@ export class HeldMessages implements MessageHolder {
     this.#admission.admit({
       id: decodeGroupKey(key),
       bytes: contentBytes(message),
+      leastBytes: leastBytes(message),
       waitMs: performance.now() - this.#droppedAt < FULL_MS ? 0 : WAIT_MS,
       isWanted: () => {
         // The open requests have not timed out: their responses are behind this message.
@@ -85,6 +88,12 @@ export class HeldMessages implements MessageHolder {
       },
     });
   }
+}
+
+/** Yjs joins a state in one step. The estimate includes copies that the join does not keep, and the state follows a version byte. */
+function leastBytes(message: Message): number {
+  if (message.kind !== "state" || !["yjs", "yjs-history"].includes(message.group.type)) return 0;
+  return room.isAmple(EXPANSION * message.body.length) ? 0 : (2 / 3) * yjsMemory(message.body.subarray(1));
 }
 
 function contentBytes(message: Message): number {

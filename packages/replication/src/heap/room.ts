@@ -71,6 +71,11 @@ export class Room {
     this.#spared.add(group);
   }
 
+  /** A half decoded state was dropped, so the next collection will make room. */
+  abandoned(): void {
+    this.#freedBytes = Infinity;
+  }
+
   /** May unload groups, so the caller must have opened or spared those that it is working on. */
   fits(bytes: number, demand: Demand = {}): boolean {
     if (this.isAmple(bytes)) return true;

@@ -8,6 +8,8 @@ export interface Load {
   readonly id: GroupId;
   /** The encoded size of what `run` decodes. */
   readonly bytes: number;
+  /** The memory that it is known to take in one step. */
+  readonly leastBytes?: number;
   /** Replaces the usual time after which it is refused. */
   readonly waitMs?: number;
   /** Once this is false, `run` is called without room, and only tidies up. */
@@ -22,7 +24,7 @@ export function storedBytes({ snapshot, records }: StoredGroup): number {
 
 export interface LoadAdmission {
   /** Whether so many encoded bytes may be decoded without waiting. */
-  admitsNow(bytes: number): boolean;
+  admitsNow(bytes: number, leastBytes?: number): boolean;
   admit(load: Load): void;
   /** The same steps, which throw `MEMORY_SHORT` instead of exhausting the heap. */
   watch<Result>(id: GroupId, decoding: Steps<Result>): Steps<Result>;

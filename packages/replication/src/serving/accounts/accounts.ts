@@ -24,7 +24,8 @@ import { MemoryGuard } from "./memory-guard.ts";
 import { PresenceMemory } from "./presence-memory.ts";
 import { TimeShares } from "./time-shares.ts";
 import { UsageReviews, type UsageReviewsEnvironment } from "./usage-reviews.ts";
-import { EXPANSION_MAX, deltaMemory, isAutomerge, isYjs, yjsMemory } from "./write-memory.ts";
+import { EXPANSION_MAX, deltaMemory, isAutomerge, isYjs } from "./write-memory.ts";
+import { yjsMemory } from "../../heap/yjs-memory.ts";
 
 const GROUPS_MAX = 250_000;
 const CONNECTIONS_MAX = 5000;

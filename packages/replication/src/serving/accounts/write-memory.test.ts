@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import * as Y from "yjs";
-import { EXPANSION_MAX, yjsMemory } from "./write-memory.ts";
+import { EXPANSION_MAX } from "./write-memory.ts";
+import { yjsMemory } from "../../heap/yjs-memory.ts";
 
 function updateOf(fill: (doc: Y.Doc) => unknown): Uint8Array {
   const doc = new Y.Doc();
