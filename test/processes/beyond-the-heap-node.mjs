@@ -42,5 +42,6 @@ const commands = {
   },
   closeAll: () => open.splice(0).forEach((replica) => replica.close()),
 };
-process.on("message", async (name) => process.send({ result: await commands[name]() }));
+const answer = async (name) => process.send({ result: await commands[name]() });
+process.on("message", (name) => void answer(name));
 process.send({ url: gateway.url, address: node.addresses()[0] });

@@ -20,11 +20,11 @@ const UNMEASURED: Heap = { bytesMax: 4 * 2 ** 30, liveBytes: 0, usedBytes: () =>
 class NodeHeap implements Heap {
   readonly bytesMax = oldSpaceBytes();
   liveBytes = 0;
-  #observer: PerformanceObserver | undefined;
+  #isObserved = false;
   #collect: (() => void) | undefined;
 
   usedBytes(): number {
-    this.#observer ??= this.#observe();
+    if (!this.#isObserved) this.#observe();
     return getHeapStatistics().used_heap_size;
   }
 
@@ -33,13 +33,13 @@ class NodeHeap implements Heap {
     this.liveBytes = this.usedBytes();
   }
 
-  #observe(): PerformanceObserver {
+  #observe(): void {
     const observer = new PerformanceObserver((list) => {
       const kinds = list.getEntries().map((entry) => (entry as { detail?: { kind?: number } }).detail?.kind);
       if (kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) this.liveBytes = this.usedBytes();
     });
     observer.observe({ entryTypes: ["gc"] });
-    return observer;
+    this.#isObserved = true;
   }
 }
 
@@ -53,7 +53,7 @@ function oldSpaceBytes(): number {
 
 /** V8 gives `gc` only to contexts that are created while its flag is set. */
 function collector(): () => void {
-  if (globalThis.gc !== undefined) return globalThis.gc;
+  if (globalThis.gc !== undefined) return () => globalThis.gc?.();
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("globalThis.gc") as (() => void) | undefined;
   setFlagsFromString("--no-expose-gc");
