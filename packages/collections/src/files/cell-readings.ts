@@ -12,6 +12,8 @@ export interface FileStyle extends DateStyle {
   presumedMarks: RegExp | undefined;
   /** The orders that any text so far shows, whether or not it is stored as a date. */
   readonly seenOrders: Set<DateOrder>;
+  /** The numbers that the option `row` has written in this batch, each as its field, a space and its text. */
+  readonly rewritten: Set<string>;
 }
 
 /** Returns a value, an `Unclear`, or undefined if the cell is not written in this way. */
@@ -89,7 +91,11 @@ function readNumberArray(text: string): unknown {
   return items?.every((item) => item === null || typeof item === "number") === true ? items : undefined;
 }
 
-const asNumber = ofText((text, field, style) => readNumber(text, field, style.decimals, style.presumedMarks));
+const asNumber = ofText((text, field, style) =>
+  style.rewritten.size > 0 && style.rewritten.has(`${field} ${text}`)
+    ? Number(text)
+    : readNumber(text, field, style.decimals, style.presumedMarks),
+);
 const asDate = ofText(readDate);
 
 /** An array of PostgreSQL whose elements all have one reading. */

@@ -77,7 +77,7 @@ function byDeclarations(
   for (const leaf of leaves) {
     const coercion = leaf.content === "" ? undefined : converterAt(leaf, context);
     if (typeof coercion !== "object" || (known.has(leaf) && coercion.to !== "boolean")) continue;
-    const value = meantBy(leaf, coercion.to, context.style);
+    const value = meantBy({ ...leaf, content: coercion.text }, coercion.to, context.style);
     if (value === undefined) continue;
     values.set(leaf, value instanceof Unclear ? new Unclear(leaf.content, value.reason) : value);
     if (!(value instanceof Unclear) && !coercion.needsText) typed.push(leaf);
@@ -122,7 +122,7 @@ function ofTruths(blind: readonly Leaf[], context: LineContext): [Leaf, unknown]
 
 function byResults(leaves: readonly Leaf[], context: LineContext): [Leaf, unknown][] {
   const isBlind = keepsResult(leaves, () => NONSENSE, context);
-  const nulls = leaves.filter(({ content }) => content === null);
+  const nulls = leaves.filter((leaf) => leaf.content === null || (context.isCsv && isBlankAsZero(leaf)));
   const filled = leaves.filter(({ content }) => content !== null);
   // A coerced boolean is true for anything, just as a fallback.
   const hidden = new Set(filled.filter((leaf) => !isPlainCoercion(leaf) && isBlind.has(leaf)));
@@ -182,6 +182,10 @@ function readingsOf(leaf: Leaf, style: FileStyle): unknown[] {
 function keepsResult(leaves: readonly Leaf[], offer: (leaf: Leaf) => unknown, { probe }: LineContext): Set<Leaf> {
   const results = [...probe.results(leaves, offer)];
   return new Set(results.filter(([leaf, result]) => isEqualValue(result, leaf.result)).map(([leaf]) => leaf));
+}
+
+function isBlankAsZero(leaf: Leaf): boolean {
+  return isCell(leaf) && leaf.result === 0 && String(leaf.content).trim() === "";
 }
 
 /** Coercion makes 0 or 1970 of null. An optional field gets no value instead; a null of JSON may otherwise be 0 or false. */

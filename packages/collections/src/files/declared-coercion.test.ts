@@ -99,3 +99,33 @@ it.each([zod(z.coerce.bigint()), zod(z.preprocess(Number, z.number())), piped(va
     expect(Number(await read(schema, "1.200", { decimal: "," }))).toBe(1200);
   },
 );
+
+describe("a program that edits a number's text", () => {
+  const editing = (from: string, to: string): ImportOptions<never> => ({
+    decimal: ",",
+    row: ({ id, v }) => ({ id, v: String(v).replace(from, to) }) as never,
+  });
+
+  it.each([z.number(), z.coerce.number()])("decides the point that it writes, and no other", async (type) => {
+    expect(await read(zod(type), "1,125", editing(",", "."))).toBe(1.125);
+    expect(await read(zod(type), "1.200 €", editing(" €", ""))).toBe(1200);
+  });
+
+  it("leaves the mark to the file if it only strips a unit", async () => {
+    const schema = zod(z.preprocess((cell) => String(cell).replace("€", ""), z.coerce.number()));
+    expect(await read(schema, "1.200 €", { decimal: "," })).toBe(1200);
+    expect(await read(schema, "1.200 €")).toContain("set the option decimal");
+  });
+});
+
+it("a blank cell is no zero", async () => {
+  expect(await read(zod(z.coerce.number().optional()), " ")).toBeUndefined();
+  expect(await read(zod(z.coerce.number()), " ")).toContain("is not a number");
+});
+
+it("a later item of a JSON array shows the decimal mark", async () => {
+  await using node = await createNode({});
+  const table = await openTable(node, defineTable({ name: "items", key: "id", schema: zod(z.coerce.number()) }));
+  await importRows(table, new File(['[{"id": "a", "v": "1.200"}, {"id": "b", "v": "2,5"}]'], "a.json"));
+  expect([...table.rows()].map(({ v }) => v)).toEqual([1200, 2.5]);
+});

@@ -8,6 +8,8 @@ export interface Coercion {
   readonly to: "number" | "boolean" | "date";
   /** Whether the schema requires a string before it coerces. */
   readonly needsText: boolean;
+  /** The part of the cell that reaches the coercion. */
+  readonly text: string;
 }
 
 type Convert = (value: unknown) => unknown;
@@ -21,18 +23,25 @@ export function converterOf(schema: unknown, path: Path, text: string): Coercion
   const steps = stepsOf(schema, path);
   const last = steps.find((step) => typeof step !== "function" && step !== "string");
   const before = last === undefined ? steps : steps.slice(0, steps.indexOf(last));
-  const functions = before.filter((step) => typeof step === "function");
-  if (functions.some((convert) => last === undefined || !passesOn(convert, text))) return "own";
-  return last === undefined || last === "unknown" ? undefined : { to: last, needsText: before.includes("string") };
+  let passed: string | undefined = text;
+  for (const convert of before.filter((step) => typeof step === "function")) {
+    passed = last === undefined ? undefined : passedOn(convert, passed, last === "number");
+    if (passed === undefined) return "own";
+  }
+  return last === undefined || last === "unknown"
+    ? undefined
+    : { to: last, needsText: before.includes("string"), text: passed };
 }
 
-/** A function that only trims, or handles other cells, leaves the decision to the coercion behind it. */
-function passesOn(convert: Convert, text: string): boolean {
+/** A function that only trims, strips the unit of a number, or handles other cells leaves the decision to the coercion behind it. */
+function passedOn(convert: Convert, text: string, isNumber: boolean): string | undefined {
   try {
     const result = convert(text);
-    return typeof result === "string" && result.trim().toLowerCase() === text.trim().toLowerCase();
+    if (typeof result !== "string") return undefined;
+    if (result.trim().toLowerCase() === text.trim().toLowerCase()) return text;
+    return isNumber && /\d/.test(result) && !/\d/.test(text.replace(result.trim(), "")) ? result : undefined;
   } catch {
-    return false;
+    return undefined;
   }
 }
 

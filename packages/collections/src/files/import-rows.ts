@@ -24,7 +24,7 @@ import { noteOrders } from "./coerced-dates.ts";
 import { CsvTrouble } from "./csv-cells.ts";
 import { type OmittedField, followsCell, watchEmptyCells, withEmptyCell } from "./emptied-fields.ts";
 import type { FileLine, Position } from "./file-line.ts";
-import { type DateOptions, styleOf } from "./file-style.ts";
+import { type DateOptions, noteRewritten, styleOf } from "./file-style.ts";
 import { type FileFormat, checkCsvOptions, formatOf } from "./format.ts";
 import { type HashedFile, openHashed } from "./hashed-file.ts";
 import { checkDecoded } from "./json-row.ts";
@@ -373,10 +373,11 @@ class Import {
       // Only if this is the whole file, so that no later line can contradict it.
       if (isCsv && isFirst && found.length < ROWS_PER_TURN) this.#style.presumedMarks &&= /[.,]/;
       isFirst = false;
+      this.#style.rewritten.clear();
       const lines = found.flatMap((line) =>
         this.#mapped(wholeRows ? { ...line, missing: undefined, cut: undefined } : line, isCsv && !wholeRows),
       );
-      if (isCsv) values.learn(lines.filter(isRead));
+      if (format !== "jsonl") values.learn(lines.filter(isRead));
       for (const { row } of lines) noteOrders(row, this.#style.seenOrders);
       yield lines.flatMap((line) => this.#checked(line, values, isCsv) ?? []);
       onProgress?.({ rows: this.#keys.size, bad: this.#bad, bytes: this.#bytes, size: this.#file.size });
@@ -412,6 +413,7 @@ class Import {
     const refused = (trouble: string): FileLine => ({ line: found.line, row: undefined, trouble });
     const doubt = found.cut ?? found.doubt;
     if (make === undefined || !isRead(found)) return doubt === undefined ? found : refused(doubt);
+    const written = Object.values(found.row);
     const cells =
       isPart && replace && !keepOmitted && found.missing === undefined ? watchEmptyCells(found.row) : undefined;
     let row: AnyRow | undefined;
@@ -428,6 +430,7 @@ class Import {
       return [];
     }
     if (doubt !== undefined) return refused(doubt);
+    noteRewritten(this.#style, written, row);
     // Two functions may take different counts from one file.
     const { keyFields, fieldNames } = this.#definition;
     this.#file.load?.addValues([...keyFields, ...fieldNames].map((field) => row[field]));
