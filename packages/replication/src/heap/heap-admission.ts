@@ -41,16 +41,19 @@ export class HeapAdmission implements LoadAdmission {
 
   /** From here on, the idle groups of this node give way to any load in the thread. */
   start(): void {
-    const { core, subscriptions, onStop } = this.#driver;
+    const { core, onStop } = this.#driver;
     this.#room.cores.add(core);
-    // The program's own writes cannot wait.
-    subscriptions.ticks.add(() => this.#room.trim());
     onStop(() => {
       this.#room.cores.delete(core);
       clearTimeout(this.#timer);
       for (const load of this.#waiting.keys()) load.refuse(closed());
       this.#waiting.clear();
     });
+  }
+
+  /** Makes room after writes that could not wait for it, such as the program's own. */
+  trim(): void {
+    this.#room.trim();
   }
 
   admitsNow(bytes: number, leastBytes = 0): boolean {

@@ -25,6 +25,9 @@ const SLACK = 1 / 16;
 const REST_FACTOR = 10;
 const REST_MS_MIN = 500;
 
+/** The fake timers of a program's tests would never end the turn. */
+const { setImmediate } = globalThis;
+
 export interface Demand {
   /** It is made for an account that has much data in memory. */
   readonly isHeavy?: boolean;

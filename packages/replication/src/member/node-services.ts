@@ -87,6 +87,7 @@ export class NodeServices<OwnRole extends Role = Role> {
         this.#loads++;
         for (const recorder of this.#recorders) recorder.loadSeconds(ms / 1000);
       },
+      ticked: () => this.admission?.trim(),
       sent: (bytes) => {
         this.traffic.framesOut++;
         this.traffic.bytesOut += bytes;

@@ -209,7 +209,8 @@ export class UserWrites {
     const what = `a write of user ${JSON.stringify(user.id)} to group ${formatGroupId(group)}`;
     if (this.#notices.take(1, performance.now()))
       this.#driver.notice("WRITE_REFUSED", `refused ${what}: ${reason}`, { group, reason });
-    throw new ReplicationError("WRITE_REFUSED", reason);
+    const options = objection.isMemoryShort === true ? { cause: new ReplicationError("MEMORY_SHORT", reason) } : {};
+    throw new ReplicationError("WRITE_REFUSED", reason, options);
   }
 }
 

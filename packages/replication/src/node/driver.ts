@@ -68,6 +68,8 @@ export interface DriverHooks extends Pick<CoreOptions, "storesStates" | "unstore
   /** A frame of so many bytes is sent, or has arrived. */
   sent?(bytes: number): void;
   received?(bytes: number): void;
+  /** A tick has ended, and the core is not running. */
+  ticked?(): void;
   /** Called before the core gets the link. */
   linkUp?(link: Link): void;
 }
@@ -192,6 +194,7 @@ export class Driver {
 
   #endTick(): void {
     this.core.endTick();
+    this.#hooks.ticked?.();
     this.tellTick();
   }
 

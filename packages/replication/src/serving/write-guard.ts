@@ -35,6 +35,8 @@ export interface WriteGuardEnvironment {
 }
 
 export interface Objection {
+  /** The heap has no room at present. */
+  readonly isMemoryShort?: boolean;
   /** `invalid`: the writer rolls back. `unavailable`: it keeps the write. `failed`: a check has thrown. */
   readonly cause: "invalid" | "unavailable" | "failed";
   readonly reason: string;

@@ -40,6 +40,7 @@ const MEMORY_PER_BYTE = 128;
 const VECTOR_EXPANSION = 16;
 const NOTICE_MS = 10_000;
 const NO_MEMORY: Lack = {
+  isMemoryShort: true,
   cause: "unavailable",
   reason: "the server is short of memory; delete data or try again later",
 };
