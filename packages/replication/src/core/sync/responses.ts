@@ -7,6 +7,7 @@ import { type WaitingRequest, responsesOf } from "../peers/peer-responses.ts";
 /** Groups that are read from storage at the same time for one peer: so many, or so many bytes of them and one more. */
 const READS_MAX = 256;
 const READ_BYTES_MAX = 1024 * 1024;
+const FIRST_INFLATION = 16;
 /**
  * Requests of one peer that wait here: twice as many as a node has open. Further ones are dropped, and the peer repeats
  * them.
@@ -31,6 +32,11 @@ interface ResponsesEnvironment {
 export class Responses {
   readonly #core: CoreEnvironment;
   readonly #environment: ResponsesEnvironment;
+  /**
+   * How much larger than their compressed snapshots the recent groups were. Groups that are read too far ahead
+   * are unloaded again before their turn.
+   */
+  #inflation = FIRST_INFLATION;
 
   constructor(core: CoreEnvironment, environment: ResponsesEnvironment) {
     this.#core = core;
@@ -64,15 +70,19 @@ export class Responses {
     // Reading these has failed.
     for (const group of reading) if (group.phase !== "loading") reading.delete(group);
     let bytes = 0;
-    for (const group of reading) bytes += group.bytes;
+    for (const group of reading) bytes += this.#bytesOf(group);
     for (const line of [urgent, waiting]) {
       for (const key of line.keys()) {
         if (!peer.hasRoom || reading.size >= READS_MAX || bytes >= READ_BYTES_MAX) return;
         if (peer.defers?.(key) === true) return;
-        bytes += this.#core.groups.get(key)?.bytes ?? 0;
+        bytes += this.#bytesOf(this.#core.groups.get(key));
         this.#next(peer, key);
       }
     }
+  }
+
+  #bytesOf(group: Group | undefined): number {
+    return Math.max(group?.bytes ?? 0, group?.isLoading === true ? this.#inflation * group.snapshotBytes : 0);
   }
 
   /** A small group need not wait for the end of a large one. */
@@ -104,6 +114,7 @@ export class Responses {
     reading.add(group);
     this.#core.load(group, () => {
       reading.delete(group);
+      if (group.snapshotBytes > 0) this.#inflation += (group.stateBytes / group.snapshotBytes - this.#inflation) / 8;
       if (group.epoch !== request.epoch) this.#environment.end(peer, group);
       else if (peer.hasRoom || fitsBeside(peer, group)) this.#environment.send(peer, group, request);
       else {
