@@ -308,6 +308,21 @@ test("an editor is not read while its account has had its time, and loses nothin
   await expect.poll(() => note.value().t, SOON).toBe("cba");
 });
 
+test("an editor whose write finds no memory is closed with a code after which it connects again", async () => {
+  const types = [...builtinTypes, yjsDoc()];
+  const access = { identify: (id: string) => ({ id, rules: { write: [[]] } }) };
+  const { node, url } = await serve({ types }, { types, access, clients: createMemoryNetwork().transport("server") });
+  vi.spyOn((new NodeInternals(node).userWrites.accounts as Accounts).memory, "fits").mockReturnValue(false);
+  const editor = new WebSocket(`${url.replace("http", "ws")}/v1/yjs/note%2F`, {
+    headers: { authorization: "Bearer bob" },
+  });
+  await once(editor, "message");
+  const doc = new Y.Doc();
+  doc.on("update", (update: Uint8Array) => editor.send(Buffer.concat([Buffer.of(0, 2, update.length), update])));
+  doc.getText("t").insert(0, "a");
+  expect((await once(editor, "close")).join()).toBe("1008,MEMORY_SHORT");
+});
+
 test("an account with many groups, deleted ones included, creates no more while the heap is short", async () => {
   const { node, post, link, notices } = await start({});
   await post("bob", "1", "set", ["k", 1]);

@@ -9,8 +9,8 @@ import type { Driver } from "../node/driver.ts";
 import { HeldMessages } from "./held-messages.ts";
 import { EXPANSION, type Room, room as threadRoom } from "./room.ts";
 
-/** A load is refused after so long in which none before it was admitted. */
-const WAIT_MS = 10_000;
+/** A load is refused after so long in which none before it was admitted. A request to a fleet would blame the database after 10 s. */
+const WAIT_MS = 8000;
 /** For so long, a load lets idle groups store their checkpoints, and other large work end. */
 const PATIENCE_MS = 1000;
 const LOOK_MS = 5;
@@ -80,6 +80,11 @@ export class HeapAdmission implements LoadAdmission {
       if (this.#room.fits(this.#estimate(bytes), { canWait: true })) return resolve(attempt());
       this.admit({ id, bytes, isWanted: () => signal?.aborted !== true, run: () => resolve(attempt()), refuse });
     });
+  }
+
+  /** For an update that cannot wait, and that no account is judged for. Throws `MEMORY_SHORT`. */
+  checkUpdate(id: GroupId, bytes: number): void {
+    if (!this.#room.fits(Math.min(this.#estimate(bytes), this.#stepBytes))) throw this.#refusal(id);
   }
 
   checkValue(group: Group): void {

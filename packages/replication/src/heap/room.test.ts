@@ -51,10 +51,11 @@ test.each([
   [650, [true, true, true, true]],
   [720, [false, true, true, true]],
   [770, [false, false, true, true]],
-  [850, [false, false, false, true]],
-  [910, [false, false, false, false]],
+  [830, [false, false, false, true]],
+  [870, [false, false, false, false]],
 ])("with %i MB in use, heavy accounts stop first and small demands last", (ownMb, expected) => {
   const { room } = setUp(ownMb, []);
   const heavy = { isHeavy: true };
   expect([room.fits(MB, heavy), room.fits(100, heavy), room.fits(10 * MB), room.fits(MB)]).toEqual(expected);
+  expect(room.fits(100)).toBe(true);
 });

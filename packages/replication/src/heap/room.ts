@@ -13,7 +13,8 @@ const CEILINGS = {
   heavyEdit: 0.75,
   /** Above this, V8 ends a process that spends most of its time on collections. */
   usual: 0.8,
-  small: 0.9,
+  small: 0.85,
+  edit: 0.9,
 };
 const EDIT_BYTES = 64 * 1024;
 /** The part of the heap up to which a demand is small. */
@@ -88,7 +89,7 @@ export class Room {
     const liveMax = this.#ceilingOf(bytes, demand) * bytesMax - bytes;
     const usedBytes = this.heap.usedBytes();
     // The growth is mostly young garbage. Near the limit there is no room to be wrong about that.
-    const trustedBytes = Math.min(liveBytes + SLACK * bytesMax, CEILINGS.small * bytesMax - bytes);
+    const trustedBytes = Math.min(liveBytes + SLACK * bytesMax, CEILINGS.edit * bytesMax - bytes);
     if (usedBytes <= liveMax || (liveBytes <= liveMax && usedBytes <= trustedBytes)) return true;
     // Otherwise each refused write would unload the groups of all other users.
     if (liveMax <= 0 || (isHeavy && liveBytes > liveMax && this.#isResting())) return false;
@@ -100,17 +101,20 @@ export class Room {
 
   #ceilingOf(bytes: number, { isHeavy = false, hasBegun = false }: Demand): number {
     if (isHeavy) return bytes <= EDIT_BYTES ? CEILINGS.heavyEdit : CEILINGS.heavy;
-    return hasBegun || bytes <= SMALL * this.heap.bytesMax ? CEILINGS.small : CEILINGS.usual;
+    if (hasBegun || bytes <= EDIT_BYTES) return CEILINGS.edit;
+    return bytes <= SMALL * this.heap.bytesMax ? CEILINGS.small : CEILINGS.usual;
   }
 
-  /** Unloads the older half of the idle groups whenever a tight heap has grown further. V8 then collects them by itself. */
+  /** Unloads idle groups, at first the older half, whenever a tight heap has grown further. V8 then collects them by itself. */
   trim(): void {
     if (this.isAmple(0)) return;
     const [{ bytesMax, liveBytes }, usedBytes] = [this.heap, this.heap.usedBytes()];
     const before = liveBytes === this.#trimmed.liveBytes ? this.#trimmed.usedBytes : undefined;
-    if (before !== undefined && usedBytes <= before + SLACK * bytesMax) return;
+    // Pages are not filled evenly, so V8 can run out of them well below the limit.
+    const isFull = liveBytes > CEILINGS.heavyEdit * bytesMax;
+    if (before !== undefined && usedBytes <= before + (isFull ? SLACK / 4 : SLACK) * bytesMax) return;
     this.#trimmed = { liveBytes, usedBytes };
-    this.#unload(1 / 2, false);
+    this.#unload(isFull ? 1 : 1 / 2, false);
   }
 
   /** Unloads up to a part of each node's unused groups. Returns how much of that part must be stored first. */

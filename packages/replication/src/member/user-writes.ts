@@ -41,15 +41,19 @@ export class UserWrites {
     return this.guard.budgets as Accounts | undefined;
   }
 
+  get #admission(): HeapAdmission | undefined {
+    return this.#driver.core.table.admission as HeapAdmission | undefined;
+  }
+
   /** Calls `write` once the heap has room for a request of so many bytes, whoever has sent it. Rejects with `MEMORY_SHORT`. */
   withRoom<Result>(id: GroupId, bytes: number, signal: AbortSignal, write: () => Promise<Result>): Promise<Result> {
-    const admission = this.#driver.core.table.admission as HeapAdmission | undefined;
+    const admission = this.#admission;
     return admission?.admitsNow(bytes) === false ? admission.run(id, bytes, signal, write) : write();
   }
 
   /** The value for a response. Throws `MEMORY_SHORT`. */
   wholeValue(replica: AnyReplica): unknown {
-    this.#driver.core.table.admission?.checkValue(known(this.#driver, replica.id));
+    this.#admission?.checkValue(known(this.#driver, replica.id));
     return replica.value();
   }
 
@@ -109,7 +113,10 @@ export class UserWrites {
     write: () => Result,
     update?: Uint8Array,
   ): Result {
-    if (user === undefined) return write();
+    if (user === undefined) {
+      if (bytes > 0) this.#admission?.checkUpdate(replica.id, bytes);
+      return write();
+    }
     const engine = this.#engineFor(user, replica);
     // Changes of Automerge without `bytes` have waited for others, and were judged when they came.
     if (update !== undefined && (bytes > 0 || engine.typeName !== "automerge"))

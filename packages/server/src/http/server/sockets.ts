@@ -192,7 +192,7 @@ export class GuardedSocket {
   /** Closes with the code of an error as the reason. */
   refuse(error: unknown): void {
     // An editor that has found no memory must connect again, and send its edits once more.
-    const cause = toProblem(error instanceof Error ? error.cause : undefined);
+    const cause = toProblem(error instanceof Error && error.cause instanceof Error ? error.cause : error);
     const { status, code } = cause.code === "MEMORY_SHORT" ? cause : toProblem(error);
     this.close(this.#closeCodeOf(status) ?? POLICY_VIOLATION, code);
   }
