@@ -94,7 +94,7 @@ export class HeapAdmission implements LoadAdmission {
     const part = isDocument || typeName === "lwwmap" ? VALUE_PARTS.shared : VALUE_PARTS.built;
     // The state is at most all that the heap holds. The first attempt may collect, and so lower that bound.
     const fits = (): boolean =>
-      this.#room.fits(Math.min(EXPANSION * bytes, part * this.#room.heap.usedBytes()), { hasBegun: true });
+      this.#room.fits(Math.min(EXPANSION * bytes, part * this.#room.heap.usedBytes()), { usesReserve: true });
     if (!fits() && !fits()) throw this.#refusal(group.id);
   }
 
@@ -106,7 +106,7 @@ export class HeapAdmission implements LoadAdmission {
     for (let step = decoding.next(); ; step = decoding.next()) {
       if (step.done === true) return step.value;
       yield;
-      if (this.#room.fits(this.#stepBytes, { hasBegun: true })) continue;
+      if (this.#room.fits(this.#stepBytes, { usesReserve: true })) continue;
       this.#room.abandoned();
       throw this.#refusal(id);
     }
@@ -155,7 +155,9 @@ export class HeapAdmission implements LoadAdmission {
     if (this.#room.fits(estimate, { canWait })) return true;
     // An estimate is no reason to refuse. Once nothing else is about to make room, one large state at a time is tried.
     const isQuiet = waitedMs > 0 && this.#driver.core.pipeline.isIdle;
-    return estimate > least && (isQuiet || !canWait) && this.#room.fits(least, { canWait });
+    if (!isQuiet && canWait) return false;
+    // The reserve is for open groups. If the program's own data fills the heap instead, no wait would help.
+    return this.#room.fits(Math.min(estimate, least), { canWait, usesReserve: this.#room.hasFewGroups() });
   }
 
   #refusal(id: GroupId): ReplicationError {

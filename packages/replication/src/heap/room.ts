@@ -32,8 +32,8 @@ const { setImmediate } = globalThis;
 export interface Demand {
   /** It is made for an account that has much data in memory. */
   readonly isHeavy?: boolean;
-  /** It continues work that would be lost. */
-  readonly hasBegun?: boolean;
+  /** It may use the room that is kept for edits, as work that has begun does. */
+  readonly usesReserve?: boolean;
   /** It can wait until idle groups have stored their checkpoints. */
   readonly canWait?: boolean;
 }
@@ -70,6 +70,13 @@ export class Room {
     return this.heap.usedBytes() + bytes <= CEILINGS.heavy * this.heap.bytesMax;
   }
 
+  /** Whether the loaded groups take so little that something else must be filling the heap. */
+  hasFewGroups(): boolean {
+    let left = SLACK * this.heap.bytesMax;
+    for (const { active } of this.cores) for (const group of active) if ((left -= memoryOf(group)) < 0) return false;
+    return true;
+  }
+
   spare(group: Group): void {
     if (this.#spared.size === 0) setImmediate(() => this.#spared.clear()).unref();
     this.#spared.add(group);
@@ -99,9 +106,9 @@ export class Room {
     return this.#isWorthCollecting(liveMax) && this.#collect(liveMax);
   }
 
-  #ceilingOf(bytes: number, { isHeavy = false, hasBegun = false }: Demand): number {
+  #ceilingOf(bytes: number, { isHeavy = false, usesReserve = false }: Demand): number {
     if (isHeavy) return bytes <= EDIT_BYTES ? CEILINGS.heavyEdit : CEILINGS.heavy;
-    if (hasBegun || bytes <= EDIT_BYTES) return CEILINGS.edit;
+    if (usesReserve || bytes <= EDIT_BYTES) return CEILINGS.edit;
     return bytes <= SMALL * this.heap.bytesMax ? CEILINGS.small : CEILINGS.usual;
   }
 
