@@ -170,7 +170,7 @@ test.each([
   expect([mirror.written.length, mirror.removed]).toEqual([rows.length + 1, []]);
 });
 
-test("a batch is bounded by bytes, and few groups are read at a time", async () => {
+test("a batch is bounded by bytes, and no more groups are read at a time than fit into it", async () => {
   const [mirror, fleet, calls, reads] = [new Mirror(), memoryFleet(), [] as number[], [] as number[]];
   const writer = await start({ fleet: fleet.journal() });
   for (let at = 0; at < 30; at++) await put(writer, [card(`b${at}`, 1, "t".repeat(200_000))]);
@@ -182,5 +182,5 @@ test("a batch is bounded by bytes, and few groups are read at a time", async () 
   await expectStatus(node);
   expect(feedStatus(node)[0]?.delivered).toBe(30);
   expect(Math.max(...calls)).toBeLessThanOrEqual(10);
-  expect(Math.max(...reads)).toBeLessThanOrEqual(4);
+  expect(Math.max(...reads)).toBeLessThanOrEqual(10);
 });

@@ -17,10 +17,10 @@ export class BytePool {
     this.#bytesMax = bytesMax;
   }
 
-  /** Any amount fits while the user has nothing else. */
-  tryTake(user: string, bytes: number): boolean {
+  /** Any amount fits while the user has nothing else than `ownBytes`, which the same request has taken before. */
+  tryTake(user: string, bytes: number, ownBytes = 0): boolean {
     const use = this.#uses.get(user) ?? { bytes: 0, waiting: new Set() };
-    if (use.bytes > 0 && use.bytes + bytes > this.#bytesMax()) return false;
+    if (use.bytes > ownBytes && use.bytes + bytes > this.#bytesMax()) return false;
     use.bytes += bytes;
     this.#uses.set(user, use);
     return true;

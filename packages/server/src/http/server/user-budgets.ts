@@ -86,7 +86,7 @@ export class UserBudgets {
     return (bytes) => {
       if (bytes <= Math.max(taken, SMALL_BYTES)) return;
       this.checkSize(bytes);
-      if (!pool.tryTake(user, bytes - taken)) throw tooMuchAtOnce();
+      if (!pool.tryTake(user, bytes - taken, taken)) throw tooMuchAtOnce();
       // Later in this tick, when `taken` is complete.
       if (taken === 0) queueMicrotask(() => this.#atEnd(reply, () => pool.give(user, taken)));
       taken = bytes;
