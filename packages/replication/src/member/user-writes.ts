@@ -45,7 +45,7 @@ export class UserWrites {
     return this.#driver.core.table.admission as HeapAdmission | undefined;
   }
 
-  /** Calls `write` once the heap has room for a request of so many bytes, whoever has sent it. Rejects with `MEMORY_SHORT`. */
+  /** Calls `write` once the heap has room for a request of so many bytes, also one without a user. Rejects with `MEMORY_SHORT`. */
   withRoom<Result>(id: GroupId, bytes: number, signal: AbortSignal, write: () => Promise<Result>): Promise<Result> {
     const admission = this.#admission;
     return admission?.admitsNow(bytes) === false ? admission.run(id, bytes, signal, write) : write();
