@@ -93,4 +93,5 @@ export { sealedState } from "./sealed/sealed-state.ts";
 export { type Sealing, sealedType } from "./sealed/sealed-type.ts";
 export type { Encryption, MessageCipher } from "./type.ts";
 export { type Stepwise, stepwise } from "./stepwise/stepwise.ts";
+export { type KeyAges, keyAges } from "./types/key-ages.ts";
 export { keyCollector } from "./types/changed-keys.ts";

@@ -1,6 +1,6 @@
 // `createNode`: chooses the role of a node, and adds what members, servers and operators need.
 import { type GroupStorage, createMemberStore } from "@coppice/storage";
-import { startServer } from "#fleet";
+import { loadExpiry, startServer } from "#fleet";
 // For the order, see `index.ts`.
 import { NodeServices } from "./member/node-services.ts";
 import { validateWriteOptions } from "./access/checks.ts";
@@ -13,10 +13,10 @@ import { Node } from "./member/node.ts";
 import { tabInquiries } from "./member/tab-inquiries.ts";
 import { withScans } from "./member/tab-scans.ts";
 import type { LocalRole } from "./node/local-role.ts";
-import { type NodeKind, type NodeOptions, type Widened, checkNodeOptions } from "./node/node-options.ts";
+import { type NodeKind, type NodeOptions, type Widened, checkNodeOptions, hasExpiry } from "./node/node-options.ts";
 import { resolveStorage } from "./node/node-storage.ts";
 import { type NodeParts, startAnywhere, startNode } from "./node/start-node.ts";
-import { type SignalOptions, checkSignal } from "./option-checks.ts";
+import { type SignalOptions, checkSignal, invalid } from "./option-checks.ts";
 
 /**
  * Starts a node: opens its storage, lists the stored groups and starts the transport. Groups are loaded on demand.
@@ -48,6 +48,16 @@ async function startChecked(options: NodeOptions, starting: SignalOptions): Prom
   checkNodeOptions(options);
   validateWriteOptions(options.access);
   const signal = checkSignal("createNode's second argument", starting);
+  if (!hasExpiry(options)) return await startInRole(options, signal);
+  if (options.tabs !== undefined)
+    throw invalid("expireAfterMs cannot be combined with tabs: give it to another member");
+  const startExpiry = await loadExpiry();
+  const node = await startInRole(options, signal);
+  startExpiry(node);
+  return node;
+}
+
+async function startInRole(options: NodeOptions, signal: AbortSignal | undefined): Promise<Node> {
   if (options.fleet !== undefined || options.feeds !== undefined) return await startServer(options, signal);
   return await startAnywhere(KIND, { ...options, storage: await resolveStorage(options.storage) }, signal);
 }

@@ -7,7 +7,7 @@ import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Stamp } from "../type.ts";
 import { STAMP } from "./schema-stamp.ts";
 
-const MAPS = ["lwwmap", "ormap", "rowmap"];
+export const MAPS: readonly string[] = ["lwwmap", "ormap", "rowmap"];
 
 /**
  * Returns a function that adds an event's top-level keys to `keys`. That returns false for an event on the whole map, such as

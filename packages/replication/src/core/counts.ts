@@ -7,6 +7,8 @@ export interface Counts {
   unloads: number;
   /** Rows of deleted counters that were collected automatically. */
   rowsCollected: number;
+  /** Keys and rows that this node has removed for their age. */
+  keysExpired: number;
   /** Messages broadcast here, received from other nodes, and dropped for a limit or a full queue. */
   broadcastsSent: number;
   broadcastsReceived: number;
@@ -20,6 +22,7 @@ export function noCounts(): Counts {
     framesRejected: 0,
     unloads: 0,
     rowsCollected: 0,
+    keysExpired: 0,
     broadcastsSent: 0,
     broadcastsReceived: 0,
     broadcastsDropped: 0,

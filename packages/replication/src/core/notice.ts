@@ -48,6 +48,7 @@ export const NOTICE_CODES: readonly string[] = [
   "MEMORY_SHORT",
   "MOVED_ASIDE",
   "NOT_ADMITTED",
+  "NOT_EXPIRING",
   "NOT_REPLICATED",
   "NOT_UNIQUE",
   "NO_KEY",

@@ -1,4 +1,4 @@
-// Loads the code of fleets and feeds on demand. Browsers get `start-fleet-browser.ts` instead, so their bundles have no dynamic
+// Loads the code of fleets, feeds and expiry on demand. Browsers get `start-fleet-browser.ts` instead, so their bundles have no dynamic
 // import, for which a bundler would wrap every module that both sides share.
 import type { Node } from "../member/node.ts";
 import type { NodeOptions } from "../node/node-options.ts";
@@ -7,6 +7,10 @@ export async function startServer(options: NodeOptions, signal: AbortSignal | un
   return options.feeds === undefined && options.fleet !== undefined
     ? await (await import("./start-fleet.ts")).startFleetNode(options, options.fleet, signal)
     : await (await import("../feeds/start-feeds.ts")).startFeedNode(options, signal);
+}
+
+export async function loadExpiry(): Promise<(node: Node) => void> {
+  return (await import("../expiry/start-expiry.ts")).startExpiry;
 }
 
 /** See `removeFeed` in `coppice/feeds`. */

@@ -2,7 +2,7 @@
 import { invalid } from "../option-checks.ts";
 
 export function startServer(): never {
-  throw invalid("a browser cannot have the option fleet or feeds");
+  throw invalid("a browser cannot have the option fleet or feeds, nor the policy expireAfterMs");
 }
 
-export { startServer as forgetFeed };
+export { startServer as forgetFeed, startServer as loadExpiry };

@@ -78,6 +78,10 @@ const COUNTERS: readonly [Metric, Read][] = [
     metric("coppice_collected_rows_total", "Rows of deleted counters that were collected automatically"),
     ({ driver }) => one(driver.core.counts.rowsCollected),
   ],
+  [
+    metric("coppice_expired_keys_total", "Keys and rows that this node has removed for their age"),
+    ({ driver }) => one(driver.core.counts.keysExpired),
+  ],
   [metric("coppice_group_loads_total", "Groups loaded from storage"), ({ loads }) => one(loads())],
   [metric("coppice_group_unloads_total", "Groups unloaded"), ({ driver }) => one(driver.core.counts.unloads)],
   [

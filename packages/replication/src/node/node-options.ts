@@ -37,7 +37,7 @@ import { type Access, type CredentialSource, checkAccess, checkCredentials } fro
  */
 export type Widened<Word> = Word extends string ? (string extends Word ? Word : never) : never;
 
-/** Overrides the node's options of the same names for one domain. The compiler infers `Word`; see {@link Widened}. */
+/** The settings of one domain, which override the node's options of the same names. The compiler infers `Word`; see {@link Widened}. */
 export interface DomainPolicy<Word extends string = never> {
   /** When events are stored. Default: inherited. */
   readonly durability?: Durability | Word;
@@ -45,6 +45,11 @@ export interface DomainPolicy<Word extends string = never> {
   readonly publish?: Publish | Word;
   /** How often a changed group gets a snapshot, in milliseconds, or `false`. Default: inherited. */
   readonly snapshotIntervalMs?: number | false;
+  /**
+   * Removes each key of a map, and each row of a table, this many milliseconds after its last write; `false` for never. Only for
+   * members and servers outside browsers. Default: inherited, and otherwise never.
+   */
+  readonly expireAfterMs?: number | false;
 }
 
 /** Overrides a domain's policy for one group and all groups below its id. */
@@ -237,7 +242,12 @@ export const COMMON_OPTIONS: OptionNames<Omit<NodeOptions, OfMembers>> = {
   now: true,
 };
 
-const POLICY: OptionNames<DomainPolicy> = { durability: true, publish: true, snapshotIntervalMs: true };
+const POLICY: OptionNames<DomainPolicy> = {
+  durability: true,
+  publish: true,
+  snapshotIntervalMs: true,
+  expireAfterMs: true,
+};
 const GROUP_POLICY: OptionNames<GroupPolicy> = { group: true, ...POLICY, syncIntervalMs: true };
 
 /** Checks the names of the options of `createNode`, and those that `createClient` lacks. Throws `INVALID_OPTIONS`. */
@@ -375,7 +385,16 @@ function checkPolicy(place: string, own: DomainPolicy, fallback: ResolvedPolicy)
   }
   const isOff = snapshotIntervalMs === false || snapshotIntervalMs === undefined;
   const intervalMs = isOff ? undefined : checkInterval(`${place}snapshotIntervalMs`, snapshotIntervalMs);
-  return { durability, publish, snapshotIntervalMs: intervalMs };
+  const { expireAfterMs = fallback.expireAfterMs ?? false } = own;
+  if (expireAfterMs !== false && !(Number.isFinite(expireAfterMs) && expireAfterMs >= 1))
+    throw invalid(`${place}expireAfterMs must be a positive number of milliseconds, or false`);
+  return { durability, publish, snapshotIntervalMs: intervalMs, expireAfterMs: expireAfterMs || undefined };
+}
+
+/** Whether any policy has `expireAfterMs`. The options need not be checked yet. */
+export function hasExpiry({ policies, groupPolicies }: NodeOptions): boolean {
+  const all = [...Object.values(policies ?? {}), ...Object.values(groupPolicies ?? [])];
+  return all.some((policy?: DomainPolicy) => Boolean(policy?.expireAfterMs));
 }
 
 function checkLimits(own: Partial<Limits>): Limits {

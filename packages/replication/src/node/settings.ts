@@ -26,6 +26,7 @@ export interface ResolvedPolicy {
   readonly durability: Durability | undefined;
   readonly publish: Publish;
   readonly snapshotIntervalMs: number | undefined;
+  readonly expireAfterMs?: number | undefined;
   /** Only of a `GroupPolicy`. */
   readonly syncIntervalMs?: number | undefined;
 }

@@ -4,12 +4,13 @@ import { checkAborted } from "@coppice/storage/basics";
 import { bytesToHex, randomBytes } from "../bytes.ts";
 import { isRandomId } from "../core/node-name.ts";
 import { loadIdentity } from "../identity.ts";
+import { invalid } from "../option-checks.ts";
 import type { TransportContext } from "../transport.ts";
 import type { BaseNode } from "./base-node.ts";
 import type { DriverParts, FindKeys } from "./driver.ts";
 import { EarlyEvents } from "./early-events.ts";
 import type { LocalRole } from "./local-role.ts";
-import { type NodeKind, type StartOptions, resolveOptions } from "./node-options.ts";
+import { type NodeKind, type StartOptions, hasExpiry, resolveOptions } from "./node-options.ts";
 import { type StoreFactory, groupStorage } from "./node-storage.ts";
 import { readPins } from "./pins.ts";
 import type { ResolvedNodeOptions } from "./settings.ts";
@@ -89,6 +90,7 @@ export async function startWithStore<Store extends BaseGroupStorage, Made>(
   startClients?: StartClients,
 ): Promise<Made> {
   const resolved = resolveOptions(options);
+  if (isClient && hasExpiry(options)) throw invalid("a client expires nothing: give expireAfterMs to its server");
   const early = new EarlyEvents();
   let storage: Store | GroupStorage | undefined;
   try {

@@ -15,6 +15,7 @@ export interface DomainSettings {
   readonly publish?: "after-commit" | "at-once";
   /** Seconds, false for off. */
   readonly snapshotInterval?: number | false;
+  readonly expireAfterMs?: number;
   readonly inMemory?: boolean;
   /** Seconds, false for off. */
   readonly autoSave?: number | false;
@@ -36,6 +37,7 @@ export const DOMAIN_SETTINGS: ReadonlyMap<string, SettingSpec> = new Map<DomainS
   ["interest", { kind: "flag" }],
   ["roster", { kind: "members" }],
   ["fresh", { kind: "flag" }],
+  ["expireAfterMs", { kind: "count" }],
 ]);
 
 /** One given setting of a domain. */

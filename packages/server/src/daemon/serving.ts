@@ -26,16 +26,19 @@ export function limitsOf({ groupsMax, newActorsMax, access }: LimitSettings): Pa
 }
 
 export function policiesOf(domains: ReadonlyMap<string, DomainSettings>): Record<string, DomainPolicy> {
-  const policies = [...domains].map(([name, { durability, publish, snapshotInterval }]): [string, DomainPolicy] => [
-    name,
-    {
-      ...(durability === undefined ? {} : { durability }),
-      ...(publish === undefined ? {} : { publish }),
-      ...(snapshotInterval === undefined
-        ? {}
-        : { snapshotIntervalMs: snapshotInterval === false ? false : snapshotInterval * 1000 }),
-    },
-  ]);
+  const policies = [...domains].map(
+    ([name, { durability, publish, snapshotInterval, expireAfterMs }]): [string, DomainPolicy] => [
+      name,
+      {
+        ...(durability === undefined ? {} : { durability }),
+        ...(publish === undefined ? {} : { publish }),
+        ...(expireAfterMs === undefined ? {} : { expireAfterMs }),
+        ...(snapshotInterval === undefined
+          ? {}
+          : { snapshotIntervalMs: snapshotInterval === false ? false : snapshotInterval * 1000 }),
+      },
+    ],
+  );
   return Object.fromEntries(policies);
 }
 

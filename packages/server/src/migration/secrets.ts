@@ -4,6 +4,7 @@ import { PLACED_SECRET, type StorageBackend } from "@coppice/storage";
 
 /** What a node keeps beside keys and logs. Backends cannot list their secrets. */
 export const SECRETS: readonly string[] = [
+  "expiry",
   "first-copy",
   "former-states",
   "identity",

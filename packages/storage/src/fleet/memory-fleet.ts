@@ -246,6 +246,10 @@ class MemoryJournal implements SharedJournal {
     }));
   }
 
+  async now(): Promise<number> {
+    return this.#checked.now();
+  }
+
   async readKept(kind: string, name: string): Promise<Uint8Array | undefined> {
     return this.#checked.unexpired(kind, name)?.body;
   }

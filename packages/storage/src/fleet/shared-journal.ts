@@ -203,6 +203,8 @@ export interface SharedJournal {
   list(range: SharedRange & { readonly deleted?: boolean | undefined }): Promise<readonly ListedRow[]>;
   /** How many groups exist in each domain. Without this method, callers count what `list` returns. */
   countByDomain?(): Promise<ReadonlyMap<string, number>>;
+  /** The journal's clock, in Unix milliseconds. Without this method, a server uses its own. */
+  now?(): Promise<number>;
   /** The body of a record that has not expired. */
   readKept(kind: string, name: string): Promise<Uint8Array | undefined>;
   /** Records that have not expired, in the order of their names; no claims. */

@@ -96,6 +96,8 @@ export class Peer {
   declare readonly meter: PeerMeter | undefined;
   /** How far its wall clock is ahead of ours, in milliseconds; undefined before its first heartbeat. */
   declare clockAheadMs: number | undefined;
+  /** What its wall clock showed in its latest heartbeat. */
+  declare heartbeatTime: number | undefined;
 
   /** @param tooLarge told of messages of a group that no peer would take */
   constructor(

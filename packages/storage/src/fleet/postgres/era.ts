@@ -52,6 +52,15 @@ export class Era {
     return this.run(name, values, { isSlow: SLOW.has(name) });
   }
 
+  /** The database's clock, in Unix milliseconds. */
+  async now(): Promise<number> {
+    const rows = await this.#database.ask("SELECT (extract(epoch FROM clock_timestamp()) * 1000)::float8", [], {
+      isUrgent: false,
+      isSlow: false,
+    });
+    return rows[0]?.[0] as number;
+  }
+
   async value(name: string, ...values: unknown[]): Promise<unknown> {
     return (await this.call(name, ...values))[0]?.[0];
   }

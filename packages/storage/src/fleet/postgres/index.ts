@@ -200,6 +200,10 @@ class PostgresJournal implements Shared.SharedJournal {
     return new Map(rows.map(([key, count]) => [domainOf(decodeGroupKey(key as string)), count as number]));
   }
 
+  async now(): Promise<number> {
+    return await this.#era.now();
+  }
+
   async readKept(kind: string, name: string): Promise<Uint8Array | undefined> {
     const body = await this.#era.value("read_kept", kind, name);
     return body === null ? undefined : asBytes(body);

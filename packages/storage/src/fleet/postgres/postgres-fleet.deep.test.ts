@@ -272,6 +272,7 @@ describe.skipIf(!hasPostgres)("a fleet in PostgreSQL (needs its programs)", () =
     const ids = [["a", 1], ["a", "b"], ["ab"], "a", [7]];
     await journal.append({ parts: [...ids.map((id) => part(encodeGroupId(id))), part(encodeGroupId(["c"]), 2)] });
     expect(Object.fromEntries((await journal.countByDomain?.()) ?? [])).toEqual({ a: 2, ab: 1, "": 2 });
+    expect(Math.abs(((await journal.now?.()) ?? 0) - Date.now())).toBeLessThan(600_000);
   });
 
   it("a restart ends the era, as does a restored dump", async () => {
