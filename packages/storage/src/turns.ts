@@ -1,17 +1,6 @@
 /** Runs tasks one after the other, in the order in which they were given. */
 export class Turns {
   #last: Promise<unknown> = Promise.resolve();
-
-  /** Runs `task` after everything queued so far, and before everything queued later. */
-  alone<Result>(task: () => Promise<Result>): Promise<Result> {
-    const turn = this.#last.then(task);
-    this.#last = turn.catch(() => undefined);
-    return turn;
-  }
-}
-
-/** Also tells whether a task ran between two moments. */
-export class CountedTurns extends Turns {
   #begun = 0;
   #isBusy = false;
 
@@ -20,15 +9,23 @@ export class CountedTurns extends Turns {
     return this.#isBusy ? undefined : this.#begun;
   }
 
-  override alone<Result>(task: () => Promise<Result>): Promise<Result> {
-    return super.alone(async () => {
-      this.#isBusy = true;
-      this.#begun++;
-      try {
-        return await task();
-      } finally {
-        this.#isBusy = false;
-      }
-    });
+  /** Runs `task` after everything queued so far, and before everything queued later. */
+  alone<Result>(task: () => Promise<Result>): Promise<Result> {
+    const turn = this.#after(this.#last, task);
+    this.#last = turn.catch(ignore);
+    return turn;
+  }
+
+  async #after<Result>(former: Promise<unknown>, task: () => Promise<Result>): Promise<Result> {
+    await former;
+    this.#isBusy = true;
+    this.#begun++;
+    try {
+      return await task();
+    } finally {
+      this.#isBusy = false;
+    }
   }
 }
+
+function ignore(): void {}

@@ -29,7 +29,7 @@ export class CommitQueue<Item> {
   add(item: Item): Promise<void> {
     return new Promise<void>((resolve, reject) => {
       this.#waiting.push({ item, resolve, reject });
-      if (this.#waiting.length === 1) this.alone(() => this.#drain()).catch(() => undefined);
+      if (this.#waiting.length === 1) void this.#turns.alone(() => this.#drain());
     });
   }
 

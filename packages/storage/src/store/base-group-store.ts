@@ -5,7 +5,7 @@ import { checkOptions } from "../check-options.ts";
 import { isKey, type StorageBackend } from "../backend.ts";
 import { claim, type Claimant, hasClaim, unclaim } from "./backend-claims.ts";
 import { CommitPlanner } from "./commit-planner.ts";
-import { CountedTurns } from "../turns.ts";
+import { Turns } from "../turns.ts";
 import { orDamaged, StorageError, throwIfAborted } from "../error.ts";
 import { decodeGroupKey, encodeGroupId, encodeGroupPrefix, type GroupId } from "../group-id.ts";
 import { corruption, type GroupReading, readGroup } from "./group-reader.ts";
@@ -40,6 +40,7 @@ import { decodeNote, noteKey } from "./formats/group-note.ts";
 import { decodeSuperseded, supersededKey } from "./formats/superseded.ts";
 import { currentJournalEnd } from "./journals/journal-end.ts";
 import { LogEnds } from "./journals/log-ends.ts";
+import { nextTurn } from "../waiting.ts";
 import { sweepGroup } from "./sweep.ts";
 import type { Inventory } from "./inventory.ts";
 import type { Refusal } from "./commit-batches.ts";
@@ -60,7 +61,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   readonly #tellEngine: ((damage: Damage) => void) | undefined;
   protected readonly states: WriteStateCache;
   protected readonly reads: GroupReads = new GroupReads();
-  protected readonly queue: CountedTurns = new CountedTurns();
+  protected readonly queue: Turns = new Turns();
   readonly #lifecycle = new Lifecycle();
 
   constructor(
@@ -312,13 +313,16 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   protected async writeBatch(commits: readonly PackedCommit[], sync: boolean): Promise<Refusal | undefined> {
     const groups = groupsOf(commits);
     for (const list of groups) for (const { key } of list) this.reads.writes(key);
-    await this.states.assign(groups);
+    const missing = this.states.assign(groups);
+    if (missing.size > 0) await this.states.read(missing);
     const writing = this.writing?.(commits);
     if (writing !== undefined) await writing;
     const planner = new CommitPlanner(this.engine, this.now());
     for (const [index, commit] of commits.entries()) {
       try {
-        await planner.plan(commit);
+        // A large commit lets the event loop turn. Nothing else uses the states meanwhile.
+        for (const _ of planner.plan(commit)) await nextTurn();
+        if (commit.ends.length > 0) await planner.planEnds(commit);
       } catch (error) {
         // What was planned so far is in the states already, so they must be read anew.
         this.#forget(commits);
@@ -345,7 +349,12 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     }
     this.engine.tails.add(planner.tails);
     this.states.trim();
-    await this.engine.inventory?.committed(planner.begun, sync, this.backend);
+    const { inventory } = this.engine;
+    inventory?.add(planner.begun);
+    if (sync || inventory?.isBehind === true) {
+      if (!sync) await this.backend.sync();
+      await inventory?.synced();
+    }
     for (const key of planner.sweeps) await sweepGroup(this.engine, key);
     if (planner.dropsParts) await this.#removeLooseParts();
   }
@@ -424,6 +433,6 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 }
 
 /** Whether nothing was written since `quiet` was read. */
-export function isQuietSince(queue: CountedTurns, before: number | undefined): boolean {
+export function isQuietSince(queue: Turns, before: number | undefined): boolean {
   return before !== undefined && queue.quiet === before;
 }

@@ -19,7 +19,6 @@ import {
   SLOTS,
   sweepKey,
 } from "./formats/store-keys.ts";
-import { nextTurn } from "../waiting.ts";
 
 /** Journals with more records than this are swept after the commit of a deletion, not within it. */
 const SWEEP_INLINE_MAX = 1024;
@@ -59,21 +58,24 @@ export class CommitPlanner {
   }
 
   /**
-   * Throws `TypeError` for a commit that does not continue what is stored; the states are then of no use. Lets the event
-   * loop turn between the slices of a large one: nothing else may use the states meanwhile.
+   * Throws `TypeError` for a commit that does not continue what is stored; the states are then of no use. Yields between
+   * the slices of a large one.
    */
-  async plan(commit: PackedCommit): Promise<void> {
+  *plan(commit: PackedCommit): Generator<void> {
     for (const op of commit.ops) this.ops.push(op);
     for (const group of commit.forgotten) this.#forget(group);
     for (const group of commit.created) this.#begin(group);
     for (const record of commit.records) this.#append(record);
     for (let from = 0; from < commit.snapshots.length; from += SLICE_SNAPSHOTS) {
-      if (from > 0) await nextTurn();
+      if (from > 0) yield;
       for (const snapshot of commit.snapshots.slice(from, from + SLICE_SNAPSHOTS)) this.#snapshot(snapshot);
     }
     for (const group of commit.repaired) this.#repaired(group);
     for (const group of commit.deletions) this.#begin(group);
-    if (commit.ends.length === 0) return;
+  }
+
+  /** Call after {@link plan}. */
+  async planEnds(commit: PackedCommit): Promise<void> {
     for (const op of (await Promise.all(commit.ends.map((end) => putJournalEnd(this.#engine, end)))).flat()) {
       this.hasEnds = true;
       this.ops.push(op);

@@ -113,14 +113,6 @@ export class Inventory {
     await this.synced();
   }
 
-  /** Takes note of a commit, and syncs the backend when many epochs wait for that. */
-  async committed(begun: readonly BegunEpoch[], isSynced: boolean, backend: StorageBackend): Promise<void> {
-    this.add(begun);
-    if (!isSynced && !this.isBehind) return;
-    if (!isSynced) await backend.sync();
-    await this.synced();
-  }
-
   /** Whether so many wait that they should be synced. */
   get isBehind(): boolean {
     return this.#waiting.length >= WAITING_MAX;

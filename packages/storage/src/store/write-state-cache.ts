@@ -43,19 +43,19 @@ export class WriteStateCache {
     this.filter = new GroupFilter();
   }
 
-  /** Gives each group its state. */
-  async assign(lists: readonly (readonly PackedGroup[])[]): Promise<void> {
+  /** Gives each group its state, if that is known. Returns the others by key, for {@link read}. */
+  assign(lists: readonly (readonly PackedGroup[])[]): Map<string, PackedGroup[]> {
     const missing = new Map<string, PackedGroup[]>();
-    const passing = new PassingStates();
+    let passing: PassingStates | undefined;
     for (const groups of lists) {
       for (const group of groups) {
         if (this.#isNew(group)) {
           group.state = emptyState();
-          if (++this.#newInARow > NEW_MAX) passing.add(group);
+          if (++this.#newInARow > NEW_MAX) (passing ??= new PassingStates()).add(group);
           else this.#cache.set(group.key, group.state);
           continue;
         }
-        const state = passing.get(group.key) ?? this.#cache.get(group.key);
+        const state = passing?.get(group.key) ?? this.#cache.get(group.key);
         if (state !== undefined) {
           group.state = state;
           continue;
@@ -66,7 +66,7 @@ export class WriteStateCache {
         else others.push(group);
       }
     }
-    if (missing.size > 0) await this.#read(missing);
+    return missing;
   }
 
   /** Whether it is known without reading that nothing is stored of a group that is to be written; asked once of each. */
@@ -76,7 +76,7 @@ export class WriteStateCache {
     return isAbsent;
   }
 
-  async #read(missing: ReadonlyMap<string, readonly PackedGroup[]>): Promise<void> {
+  async read(missing: ReadonlyMap<string, readonly PackedGroup[]>): Promise<void> {
     await this.#engine.journals.ready();
     const all = await readSlots(this.#engine, [...missing.keys()]);
     const behind = all.filter((slots) => {

@@ -36,11 +36,8 @@ import {
   LOG_SPACE,
   type KeyRange,
   logEntry,
-  logKey,
   logRange,
   logsRange,
-  MARKER_KEY,
-  MARKER_VALUE,
   valueRange,
   isLongRange,
   readLogsByKey,
@@ -49,8 +46,7 @@ import type { Erasable } from "../../erasable.ts";
 import { eraseDirectory } from "./erase-directory.ts";
 import { findHidden } from "./missing-keys.ts";
 import type { LostRange } from "../../platform/level-logs/table-file.ts";
-import { type Database, type LevelBatch, LevelDatabase, repairLevel } from "./level-database.ts";
-import { nextTurn } from "../../waiting.ts";
+import { type Database, LevelDatabase, repairLevel } from "./level-database.ts";
 
 /** Above every character of a key. */
 const KEYS_END = "\u007f";
@@ -192,8 +188,8 @@ class LevelBackend extends StorageBackend implements Erasable {
     this.#lost = [];
   }
 
-  protected override async doWrite(ops: readonly Op[], sync: boolean): Promise<void> {
-    await this.#writes.add({ ops, sync });
+  protected override doWrite(ops: readonly Op[], sync: boolean): Promise<void> {
+    return this.#writes.add({ ops, sync });
   }
 
   /** An empty batch syncs nothing; LevelDB's log is sequential, so one synced write covers all before it. */
@@ -205,16 +201,8 @@ class LevelBackend extends StorageBackend implements Erasable {
   async #write(writes: readonly LevelWrite[]): Promise<readonly unknown[]> {
     this.#areTablesWhole = false;
     const ops = writes.length === 1 ? (writes[0] as LevelWrite).ops : writes.flatMap((write) => write.ops);
-    await this.#open().write(
-      async (batch) => {
-        for (let from = 0; from < ops.length; from += SLICE_OPS) {
-          if (from > 0) await nextTurn();
-          for (const op of ops.slice(from, from + SLICE_OPS)) apply(batch, op);
-        }
-        if (ops.length === 0) batch.put(MARKER_KEY, MARKER_VALUE);
-      },
-      writes.some(({ sync }) => sync),
-    );
+    const isSynced = writes.some(({ sync }) => sync);
+    await this.#open().write(ops, isSynced);
     return [];
   }
 
@@ -343,19 +331,9 @@ interface LevelIterator<Item> {
   close(): Promise<void>;
 }
 
-/** Operations put into a batch in one turn of the event loop: about a millisecond's worth. */
-const SLICE_OPS = 1000;
-
 interface LevelWrite {
   readonly ops: readonly Op[];
   readonly sync: boolean;
-}
-
-function apply(batch: LevelBatch, op: Op): void {
-  if (op.op === "put") batch.put(op.key, op.value);
-  else if (op.op === "del") batch.del(op.key);
-  else if (op.op === "append") batch.put(logKey(op.log, op.seq), op.value);
-  else for (let seq = op.from; seq < op.upto; seq++) batch.del(logKey(op.log, seq));
 }
 
 function entryOf({ 0: key, 1: value }: LevelEntry): Entry {

@@ -4,7 +4,8 @@ import { loadLevel } from "../../platform/load-engine.ts";
 import { logDirectory, spaceFor } from "../../platform/platform-node.ts";
 import type { LogDirectory } from "../../platform/level-logs/log-directory.ts";
 import { LogSync } from "../../platform/level-logs/log-sync.ts";
-import { MARKER_KEY, MARKER_VALUE } from "../flat-keys.ts";
+import type { Op } from "../../backend.ts";
+import { writeOps } from "./write-ops.ts";
 
 export type Database = Level<string, Uint8Array>;
 
@@ -17,12 +18,6 @@ export async function repairLevel(path: string): Promise<boolean> {
   const { repair } = Level as { repair?: (location: string) => Promise<void> };
   await repair?.call(Level, path);
   return repair !== undefined;
-}
-
-/** What one write puts and deletes. */
-export interface LevelBatch {
-  put(key: string, value: Uint8Array): unknown;
-  del(key: string): unknown;
 }
 
 /**
@@ -84,7 +79,7 @@ export class LevelDatabase {
    */
   async finish(): Promise<void> {
     try {
-      await this.write((batch) => batch.put(MARKER_KEY, MARKER_VALUE), true);
+      await this.write([], true);
     } catch (error) {
       await this.#logs?.syncAll().catch(() => undefined);
       throw error;
@@ -116,21 +111,12 @@ export class LevelDatabase {
   }
 
   /** One write at a time: one that runs beside a failing one could be acknowledged behind its half record. */
-  async write(fill: (batch: LevelBatch) => unknown, sync: boolean): Promise<void> {
+  async write(ops: readonly Op[], sync: boolean): Promise<void> {
     if (this.#failure !== undefined) await this.#reopen(this.#failure);
-    // A chained batch is three times faster than an array of operations, and blocks the event loop far less.
-    const batch = (await this.current()).batch();
+    const database = this.#database ?? (await this.current());
     try {
-      await fill(batch);
-    } catch (error) {
-      await batch.close();
-      throw error;
-    }
-    // `sync` is an option of classic-level only; browser-level ignores it, and the shared type leaves it out.
-    const options: object = { sync };
-    try {
-      if (sync && this.#logs !== undefined) await this.#logs.cover(() => batch.write(options));
-      else await batch.write(options);
+      if (sync && this.#logs !== undefined) await this.#logs.cover(() => writeOps(database, ops, true));
+      else await writeOps(database, ops, sync);
     } catch (error) {
       this.#failure = isError(error) ? error : new Error(String(error));
       throw error;
