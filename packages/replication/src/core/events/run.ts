@@ -188,7 +188,8 @@ function readDependencies(reader: Reader, self: Actor, count: number): readonly 
 export function encodeRuns(runs: readonly Run[]): Uint8Array {
   const writer = new Writer(runs.reduce((sum, run) => sum + run.bytes.length + 5, 0));
   for (const run of runs) writer.bytes(run.bytes);
-  return writer.peek();
+  // V8 keeps up to 64 bytes on its heap, and would move them to native memory for a view.
+  return writer.capacity <= 64 ? writer.take() : writer.peek();
 }
 
 export function decodeRuns(bytes: Uint8Array): Run[] {

@@ -228,8 +228,9 @@ export class CommitContents {
 function snapshotsOf(parts: Commit["parts"]): GroupSnapshot[] {
   const snapshots: GroupSnapshot[] = [];
   for (const part of parts.values()) {
+    if (part.snapshot === undefined) continue;
     const onPacked = (bytes: number): void => void (part.packedBytes = bytes);
-    if (part.snapshot !== undefined) snapshots.push({ onPacked, ...part.snapshot });
+    snapshots.push({ onPacked, ...part.snapshot });
   }
   return snapshots;
 }

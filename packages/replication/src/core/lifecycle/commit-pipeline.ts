@@ -460,8 +460,8 @@ export class CommitPipeline {
     this.#environment.role().committing?.({ parts, changes: this.#next });
     this.#inFlight = { ticket: ++this.#lastTicket, parts, changes: this.#next };
     this.#next = new CatalogueChanges();
-    const isSynced =
-      this.#wantsSync || [...parts.keys()].some((group) => this.#environment.durabilityOf(group) === "sync");
+    let isSynced = this.#wantsSync;
+    for (const group of parts.keys()) isSynced ||= this.#environment.durabilityOf(group) === "sync";
     this.#wantsSync = false;
     this.#contents.write(this.#inFlight, isSynced);
   }
@@ -472,8 +472,7 @@ export class CommitPipeline {
     const dirty = this.#dirty;
     this.#dirty = new Set();
     // Clearing allocates a new table, even for an empty set.
-    for (const set of [this.#unjournalled, this.#unstored?.ahead]) if (set?.size) set.clear();
-    if (this.#published.size > 0) this.#published.clear();
+    for (const set of [this.#unjournalled, this.#unstored?.ahead, this.#published]) if (set?.size) set.clear();
     const room = new SnapshotRoom();
     const hasRoom = (): boolean => room.isLeft && this.#contents.unencoded.length === 0;
     for (const group of dirty) {
@@ -613,9 +612,8 @@ export class CommitPipeline {
   #finish(part: Part): void {
     // Events of an epoch that has ended meanwhile must not be published into the next.
     const isCurrent = part.group.engine === part.engine;
-    if (isCurrent && part.fresh.some(isUnpublished)) {
-      this.#environment.publish(part.group, part.fresh.filter(isUnpublished));
-    }
+    const unpublished = part.fresh.filter(isUnpublished);
+    if (isCurrent && unpublished.length > 0) this.#environment.publish(part.group, unpublished);
     for (const send of part.afterwards) send();
   }
 

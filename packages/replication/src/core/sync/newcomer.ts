@@ -52,6 +52,7 @@ export class Newcomer {
    * requests the events, or names its later epoch. After a push, this member could not tell whether the peer has taken them.
    */
   tryPush(group: Group): boolean {
+    if (!this.isUnshared(group)) return true;
     this.tick();
     if (group.isCompared) this.shared(group);
     return !this.isUnshared(group);
