@@ -32,6 +32,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["yjs-writers", "a remote update where up to 4 000 clients have written, beside Yjs: ten seconds"],
   ["sealed", "encrypted groups beside plain ones: half a minute"],
   ["feeds", "a write with a change feed beside one without, delay and backlog; starts PostgreSQL: two minutes"],
+  ["expiry", "three members serve a million expiring keys while one is replaced: five minutes"],
   ["restarts", "outcomes of writes while daemons restart in turn: a minute"],
   ["cluster", "five daemons: creating and verifying 90 000 groups, a kill, a join: some minutes"],
   ["fleet", "servers on one PostgreSQL, which it starts: scaling, a million groups, deploys: five minutes"],
@@ -140,7 +141,7 @@ if (unknown.length > 0) {
         ? ["--systems", values.systems]
         : []),
       ...(HAVE_SECTIONS.has(name) ? (values.only?.split(",") ?? []) : []),
-      ...(name === "editors" && values.scale !== undefined ? ["--scale", values.scale] : []),
+      ...(["editors", "expiry"].includes(name) && values.scale !== undefined ? ["--scale", values.scale] : []),
       ...(name === positionals[0] ? rows : []),
     ];
     if ((await run(name, args)) !== 0) process.exitCode = 1;

@@ -9,6 +9,7 @@ const root = join(import.meta.dirname, "..", "..");
 /** The pages whose TypeScript examples form one program. */
 export const PROGRAM_PAGES: readonly string[] = [
   "guides/consistency.md",
+  "guides/cluster-jobs.md",
   "guides/access.md",
   "guides/validation.md",
   "guides/feeds.md",
