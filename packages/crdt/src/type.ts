@@ -48,8 +48,11 @@ export interface Transaction extends Stamp {
   readonly touched: Set<string> | undefined;
   /** Throws `TypeError` outside the `mutate` callback that this transaction belongs to. */
   begin(): void;
-  /** Throws unless the set of writers is closed and known. If this method is absent, the caller must ensure that. */
-  checkMembership?(): void;
+  /**
+   * Throws unless the set of writers is closed and known, or no other node may reclaim the rights of the actor `from`. If this method
+   * is absent, the caller must ensure that.
+   */
+  checkMembership?(from?: Actor): void;
   /**
    * Records that this event must not count without an earlier own one, which it undoes if `isUndone` is true.
    *

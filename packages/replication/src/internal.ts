@@ -214,3 +214,4 @@ export { USAGE_SECRETS } from "./serving/accounts/account.ts";
 export { keepBodies, readAgain } from "./websocket/read-again.ts";
 export { checkServer, divert, loopbackHosts } from "./websocket/shared-server.ts";
 export { writeFramed } from "./websocket/write-framed.ts";
+export { STALLED_MS } from "./member/drain.ts";

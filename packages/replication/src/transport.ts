@@ -97,6 +97,8 @@ export interface Transport {
   discovered(addresses: readonly string[], source: DiscoverySource, teller?: Link): void;
   /** Ends the link to a peer and stops redialling it. */
   disconnect(peer: PeerId): Promise<void>;
+  /** A member has left the cluster. Stops dialling the addresses that were learned for it; it may still dial this node. */
+  forgetPeer?(peer: PeerId): void;
   /**
    * For a client's transport with its own addresses: closes the link and dials the next address. Returns false if there
    * is no other.

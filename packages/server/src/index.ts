@@ -207,6 +207,8 @@ export {
   type PeerStatus,
   parseShareLink,
   planRestore,
+  type LeaveOptions,
+  type LeaveReport,
   type Presence,
   type PresenceOptions,
   type ReadBarrierOptions,

@@ -49,6 +49,12 @@ const RARE: readonly Message[] = [
   { kind: "broadcast", key: "sa!", origin: "n1", clock: 7, message: Uint8Array.of(1, 2) },
   { kind: "outside", approach: "pairs" },
   {
+    kind: "standings",
+    isReply: false,
+    isTransient: true,
+    standings: [{ peer: "job", serial: 7, state: "left", isEphemeral: true, processes: ["0123abcd"] }],
+  },
+  {
     kind: "objection",
     isOverruled: false,
     group: { key: "sa!", type: "g-counter", epoch: 1 },

@@ -219,8 +219,8 @@ class InnerTransaction implements Transaction {
     this.#outer.repeated?.(delta, bytes);
   }
 
-  checkMembership(): void {
-    this.#outer.checkMembership?.();
+  checkMembership(from?: Actor): void {
+    this.#outer.checkMembership?.(from);
   }
 
   onRollback<A, B, C>(undo: (first: A, second: B, third: C) => void, first?: A, second?: B, third?: C): void {

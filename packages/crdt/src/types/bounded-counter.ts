@@ -33,8 +33,9 @@ export interface BoundedCounterMutator extends BoundedCounterView {
   /** Transfers rights of this actor to another. Throws `INSUFFICIENT_RIGHTS`. */
   transfer(to: Actor, amount: number): void;
   /**
-   * Takes over all known rights of a stopped actor, and returns their amount. On a node, it fails with `NO_MEMBERSHIP`
-   * if the domain has no roster.
+   * Takes over all known rights of a stopped actor, and returns their amount. Without a roster, a member that has
+   * caught up with all others may reclaim from its own earlier processes, and the only member from any former member. Other
+   * calls fail with `NO_MEMBERSHIP`.
    *
    * The bound holds only if that actor never writes again, all its writes are known here, and no other actor reclaims
    * the same rights concurrently. Do not reclaim from an earlier incarnation of this node without checking: it may
@@ -76,7 +77,7 @@ export class BoundedCounterCursor implements BoundedCounterMutator {
 
   reclaim(from: Actor): number {
     const amount = this.rights(parseActor(from));
-    this.#cursor.begin().checkMembership?.();
+    this.#cursor.begin().checkMembership?.(from);
     this.#add(RECLAIMED + from, Math.max(0, amount));
     return Math.max(0, amount);
   }
@@ -86,7 +87,14 @@ export class BoundedCounterCursor implements BoundedCounterMutator {
     const { actor } = this.#cursor.begin();
     const rights = this.rights(actor);
     if (amount > rights) {
-      throw new CrdtError("INSUFFICIENT_RIGHTS", `this actor may subtract ${rights} of the counter, not ${amount}`);
+      const remedy =
+        amount > this.get()
+          ? ""
+          : '; "holders" lists the rights of others, and "reclaim" takes those of a stopped process';
+      throw new CrdtError(
+        "INSUFFICIENT_RIGHTS",
+        `this actor may subtract ${rights} of the counter, not ${amount}${remedy}`,
+      );
     }
     this.#add(key, amount);
   }
@@ -120,7 +128,7 @@ export function readBounded(root: Store | undefined): number {
 const { nesting: _, ...ofWholeGroups } = kernelType<number, BoundedCounterMutator, BoundedCounterView>(
   "boundedcounter",
   { kind: KIND_MAP, bind: (cursor) => new BoundedCounterCursor(cursor), read: readBounded },
-  ["increment", "decrement", "transfer", "reclaim", "get", "rights"],
+  ["increment", "decrement", "transfer", "reclaim", "get", "rights", "holders"],
   // Nothing is ever removed from it, so there is no removal to repeat.
   {
     rewriter: () => incrementRewriter((operation) => !isRepetition(operation) && takeRights(operation)),

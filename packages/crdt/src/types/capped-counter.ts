@@ -181,6 +181,6 @@ class CappedCounterCursor implements CappedCounterMutator {
 export const cappedCounter: NestableType<number, CappedCounterMutator, CappedCounterView> = kernelType(
   "cappedcounter",
   { kind: KIND_MAP, bind: (cursor) => new CappedCounterCursor(cursor), read: (store) => readCapped(cappedBody(store)) },
-  ["raiseLimit", "increment", "decrement", "transfer", "reclaim", "get", "limit", "rights"],
+  ["raiseLimit", "increment", "decrement", "transfer", "reclaim", "get", "limit", "rights", "holders"],
   NESTED_RULES,
 );

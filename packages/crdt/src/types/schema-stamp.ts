@@ -112,8 +112,8 @@ export class StampingTransaction implements Transaction {
     this.#inner.repeated?.(delta, bytes);
   }
 
-  checkMembership(): void {
-    this.#inner.checkMembership?.();
+  checkMembership(from?: Actor): void {
+    this.#inner.checkMembership?.(from);
   }
 
   onRollback<A, B, C>(undo: (first: A, second: B, third: C) => void, first?: A, second?: B, third?: C): void {

@@ -72,8 +72,8 @@ export interface CoreOptions {
   actor(fresh: boolean): Actor;
   /** For each domain that has one, its roster. */
   readonly rosters: Rosters;
-  /** Throws `NO_MEMBERSHIP` unless the group's domain has a roster. */
-  checkMembership(group: GroupId): void;
+  /** Throws `NO_MEMBERSHIP` unless the group's domain has a roster, or reclaiming the rights of `from` needs none. */
+  checkMembership(group: GroupId, from?: Actor): void;
   readonly types: readonly AnyCrdtType[];
   /** The domains that this node replicates; undefined means all. */
   readonly domains: readonly string[] | undefined;

@@ -205,7 +205,7 @@ export class Core {
         altered: (key) => this.levels.setAltered(key, true),
         now: this.#tickClock.now,
         actor: (fresh, epoch) => (fresh ? options.actor(true) : this.#actorIn(epoch)),
-        checkMembership: (group) => options.checkMembership(group),
+        checkMembership: (group, from) => options.checkMembership(group, from),
         builders: new RunBuilders(),
         dirty: (key) => this.#dirty(key),
         tellWritten: (key) => this.tellWritten(this.groups.get(key) as Group),

@@ -29,7 +29,7 @@ import type { Peer } from "./peers/peer.ts";
 import { Rechecks } from "./peers/rechecks.ts";
 import { type Topic, encoderFor, relayAlong } from "./peers/relay.ts";
 import { Router } from "./peers/router.ts";
-import type { GroupRef, Heartbeat, Hello, Message, Vector } from "./wire/messages.ts";
+import type { GroupRef, Heartbeat, Hello, Message, StandingsMessage, Vector } from "./wire/messages.ts";
 import { encodeEvents, wantedFor } from "./sync/acknowledgements.ts";
 import { ActorWarnings } from "./sync/actor-warnings.ts";
 import { AwaitedRestores } from "./sync/awaited-restores.ts";
@@ -64,13 +64,19 @@ export interface Serving extends Required<Pick<CoreRole, "resume" | "release" | 
   drop(peer: PeerId): void;
 }
 
+/** The part of a member that knows which members are ephemeral or gone. */
+export interface StandingsPart extends Required<Pick<CoreRole, "greeted" | "greet" | "beat">> {
+  take(peer: Peer, message: StandingsMessage): void;
+}
+
 /** What a member gives to its serving part. */
 export interface ServingEnvironment extends RoleEnvironment {
   readonly responder: Responder;
   readonly confirmations: Confirmations;
   readonly restores: AwaitedRestores;
-  /** False while this node refuses its own writes, because its clock is ahead. */
+  /** False while this node refuses its own writes, because its clock is ahead or it is retiring. */
   mayWrite(): boolean;
+  isRetiring(): boolean;
   isKnownType(name: string): boolean;
 }
 
@@ -100,6 +106,9 @@ export class MemberProtocol implements CoreRole {
   readonly applied: Record<"local" | "gossip" | "repair", number> = { local: 0, gossip: 0, repair: 0 };
   /** Of a node that takes clients. */
   clients: Serving | undefined;
+  standings: StandingsPart | undefined;
+  /** Whether this member hands over its last writes, and so takes no further ones. */
+  isRetiring = false;
   #compareAt: number;
   readonly #meters = new Map<PeerId, PeerMeter>();
   readonly #quiet: QuietComparisons;
@@ -176,7 +185,8 @@ export class MemberProtocol implements CoreRole {
       responder: this.responder,
       confirmations: this.confirmations,
       restores: this.restores,
-      mayWrite: () => !this.clock.isWrong,
+      mayWrite: () => !this.clock.isWrong && !this.isRetiring,
+      isRetiring: () => this.isRetiring,
       isKnownType: (name) => this.#environment.table.type(name) !== undefined,
     }));
   }
@@ -279,11 +289,13 @@ export class MemberProtocol implements CoreRole {
   }
 
   checkWritable(): void {
+    if (this.isRetiring) throw new ReplicationError("CLOSED", "this member is leaving; write to another one");
     this.clock.check();
   }
 
   beat(): void {
     this.neighbours.beat("interval");
+    this.standings?.beat();
     this.#requestDeferred();
   }
 
@@ -340,6 +352,7 @@ export class MemberProtocol implements CoreRole {
   }
 
   greeted(peer: Peer): void {
+    this.standings?.greeted(peer);
     this.clock.greeted(peer);
     this.outside.greeted(peer);
     peer.post(encodeAnyMessage({ kind: "limit", messageBytesMax: this.#environment.limits.messageBytesMax }));
@@ -381,6 +394,7 @@ export class MemberProtocol implements CoreRole {
 
   greet(peer: Peer): void {
     this.collection.greet(peer);
+    this.standings?.greet(peer);
     this.exchange.greet(peer);
     this.rechecks.greet(peer);
     this.#deletions.greet(peer);
@@ -414,6 +428,8 @@ export class MemberProtocol implements CoreRole {
         return this.confirmations.onPoint(peer, message);
       case "known":
         return this.collection.census.onKnown(peer, message);
+      case "standings":
+        return this.standings?.take(peer, message);
       case "resume":
         return this.responder.transfers.outgoing.onResume(peer, message);
       case "outside":
@@ -485,7 +501,8 @@ export class MemberProtocol implements CoreRole {
       done([...(read?.epochs ?? [])].filter(([, epoch]) => epoch === group.epoch).map(([peer]) => peer));
     };
     this.#environment.wake();
-    read = reads.ask(group, { replicas: core.peers.of(group).length, among: undefined }, end);
+    const among = new Set(core.peers.of(group).map(({ id }) => id));
+    read = reads.ask(group, { replicas: among.size, among }, end);
     return end;
   }
 }

@@ -156,6 +156,11 @@ export class Dialler {
     }
   }
 
+  /** See `Transport.forgetPeer`. */
+  forgetPeer(peer: PeerId): void {
+    for (const target of this.#targetsOf(peer)) if (target.origin !== "wanted") this.#drop(target);
+  }
+
   /** See `Transport.connect`. */
   connect(address: Multiaddr, signal: AbortSignal | undefined): Promise<Link> {
     const target = this.#target(address, "wanted");

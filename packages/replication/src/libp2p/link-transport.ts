@@ -274,6 +274,10 @@ export class LinkTransport implements Transport {
     await this.#running?.table.disconnect(peer);
   }
 
+  forgetPeer(peer: PeerId): void {
+    this.#running?.dialler.forgetPeer(peer);
+  }
+
   stop(): Promise<void> {
     this.#stopping ??= this.#stop();
     return this.#stopping;

@@ -9,6 +9,8 @@ import type { Driver } from "../node/driver.ts";
 import type { PeerId } from "../transport.ts";
 import { pause } from "../waiting.ts";
 
+/** Without a timeout, a drain goes on until it has made no progress for so long. */
+export const STALLED_MS = 30_000;
 const LOOK_MS = 20;
 /** Groups looked at in one turn of the event loop. */
 const SLICE_GROUPS = 2000;
@@ -17,8 +19,10 @@ export interface DrainOptions {
   readonly signal: AbortSignal;
   /** The names of the members that cannot be reached now. */
   missing(): readonly string[];
-  /** Resolves once the writes that are under way have been stored. */
-  writesEnded(): Promise<void>;
+  /** Resolves once the writes that are under way have been stored. The drain covers no write after the last call. */
+  writesEnded(isLast: boolean): Promise<void>;
+  /** Whether peers must confirm a group. Default: each. */
+  needs?(group: GroupView): boolean;
   onProgress(progress: DrainProgress): void;
 }
 
@@ -43,20 +47,23 @@ type KeysByDomain = ReadonlyMap<string, readonly string[]>;
 export async function drain(driver: Driver, members: MemberProtocol, options: DrainOptions): Promise<DrainResult> {
   const { groups, table } = driver.core;
   // A failing storage is the cause to report, and groups that it has not stored are not offered to peers.
-  await options.writesEnded();
+  await options.writesEnded(false);
   const changed = new Set<string>();
   const noteChange = (key: string): void => void changed.add(key);
   table.changeListeners.add(noteChange);
   try {
-    const all = await keysOf(groups.views());
+    const all = await keysOf(groups.views(), options);
     const result = await new DrainRound(driver, members, all, options).run();
     // A load balancer sends writes for some seconds more. Further rounds would never end on a node that stays busy.
-    await options.writesEnded();
-    const later = await keysOf([...changed].flatMap((key) => groups.view(key) ?? []));
+    await options.writesEnded(true);
+    const later = await keysOf(
+      [...changed].flatMap((key) => groups.view(key) ?? []),
+      options,
+    );
     const onProgress = ({ done, total, obstacle }: DrainProgress): void =>
       options.onProgress({ done: count(all) + done, total: count(all) + total, obstacle });
-    await new DrainRound(driver, members, later, { ...options, onProgress }).run();
-    return result;
+    const last = await new DrainRound(driver, members, later, { ...options, onProgress }).run();
+    return { ...result, unreplicated: [...new Set([...result.unreplicated, ...last.unreplicated])] };
   } finally {
     table.changeListeners.delete(noteChange);
   }
@@ -67,11 +74,12 @@ function count(keys: KeysByDomain): number {
 }
 
 /** Tombstones count. A group that was only opened does not. */
-async function keysOf(groups: Iterable<GroupView>): Promise<KeysByDomain> {
+async function keysOf(groups: Iterable<GroupView>, { needs }: DrainOptions): Promise<KeysByDomain> {
   const keys = new Map<string, string[]>();
   let seen = 0;
-  for (const { key, domain, epoch, isEmpty, hasJournalTail } of groups) {
-    if (isEmpty && epoch === 1 && !hasJournalTail) continue;
+  for (const group of groups) {
+    const { key, domain, epoch, isEmpty, hasJournalTail } = group;
+    if ((isEmpty && epoch === 1 && !hasJournalTail) || needs?.(group) === false) continue;
     if (!keys.has(domain)) keys.set(domain, []);
     keys.get(domain)?.push(key);
     if (++seen % SLICE_GROUPS === 0) await nextTurn();
@@ -105,6 +113,7 @@ class DrainRound {
         driver.checkOpen();
         this.#followLinks();
         for (const [peer, handover] of this.#handovers) handover.advance(peer);
+        driver.core.flush();
         const progress = this.#progress();
         this.#options.onProgress(progress);
         if (progress.obstacle === undefined) return { peers: this.#handovers.size, unreplicated: this.#uncovered() };
@@ -118,13 +127,13 @@ class DrainRound {
   #followLinks(): void {
     const { peers } = this.#driver.core;
     for (const peer of this.#handovers.keys()) {
-      if (peers.get(peer.id) === peer) continue;
+      if (peers.get(peer.id) === peer && !peer.isTransient) continue;
       this.#handovers.delete(peer);
-      this.#lost.add(peer.id);
+      if (!peer.isTransient) this.#lost.add(peer.id);
     }
     for (const peer of peers.values()) {
       // A peer that selects groups may let go of them.
-      if (this.#handovers.has(peer) || peer.hello === undefined || peer.isPartial) continue;
+      if (this.#handovers.has(peer) || peer.hello === undefined || peer.isPartial || peer.isTransient) continue;
       const keys = [...this.#keys].flatMap(([domain, ofDomain]) => (peer.isInterestedIn(domain) ? ofDomain : []));
       this.#handovers.set(peer, this.#members.handover(keys));
       this.#lost.delete(peer.id);

@@ -36,7 +36,7 @@ export class KnownPeers {
   }
 
   /** Addresses worth dialling in the next run, latest first; of `former` those of peers not seen in this one. */
-  toStore(former: readonly string[]): string[] {
+  toStore(former: readonly string[], isGone: (peer: PeerId) => boolean): string[] {
     const seen = [...this.#addresses].toReversed();
     const unseen = former.filter((address) => !seen.some(([peer]) => address.endsWith(`/${peer}`)));
     const dialled = former.filter((address) => address.startsWith(DIALLED));
@@ -46,6 +46,7 @@ export class KnownPeers {
         ? addresses
         : [...dialled.filter((address) => address.endsWith(`/${peer}`)), ...addresses],
     );
-    return [...current, ...unseen].slice(0, STORED_MAX);
+    const isUseful = (address: string): boolean => !isGone(address.slice(address.lastIndexOf("/") + 1));
+    return [...current, ...unseen].filter(isUseful).slice(0, STORED_MAX);
   }
 }

@@ -20,12 +20,14 @@ import type { NodeServices } from "./node-services.ts";
 import { checkWriters } from "./rosters.ts";
 
 export class MemberInquiries implements Inquiries {
+  readonly #services: NodeServices;
   readonly #driver: Driver;
   readonly #members: MemberProtocol;
 
-  constructor({ role, members }: NodeServices) {
-    this.#driver = role.driver;
-    this.#members = members;
+  constructor(services: NodeServices) {
+    this.#services = services;
+    this.#driver = services.role.driver;
+    this.#members = services.members;
   }
 
   async verify(id: GroupId, deadline: Deadline): Promise<VerificationReport> {
@@ -47,7 +49,9 @@ export class MemberInquiries implements Inquiries {
     const { stable, isAccounted } = await this.#census(group, usesRoster, deadline);
     const before = garbageOf(group, stable);
     if (dryRun) return { collected: 0, before, after: before, stable: stable.toJSON() };
-    const mayDrop = usesRoster ? (actor: Actor): boolean => force || isAccounted(actor) : collection.knownWriters();
+    const mayDrop = usesRoster
+      ? (actor: Actor): boolean => force || isAccounted(actor)
+      : collection.knownWriters(this.#services.standings?.former());
     const { engine } = group;
     const dead = engine && deadRows(engine.type, engine.state, mayDrop);
     // A type that collects by itself cannot spare an actor, so it needs a roster, and all must be accounted for.
@@ -66,10 +70,14 @@ export class MemberInquiries implements Inquiries {
     usesRoster: boolean,
     deadline: Deadline,
   ): Promise<CensusReport & { stable: VersionVector }> {
-    const { options, id } = this.#driver;
-    const others = usesRoster ? rosterOf(options, group.domain, id).others : this.#knownMembers(group);
+    const { options, id, core } = this.#driver;
+    const members = this.#members.collection.known;
+    const others = usesRoster
+      ? rosterOf(options, group.domain, id).others.filter((peer) => !members.isGone(peer))
+      : this.#knownMembers(group);
     await activate(this.#driver, group, deadline.signal);
-    if (usesRoster) checkWriters(options, group);
+    const current = (): PeerId[] => [id, ...members.ids, ...core.peers.keys()];
+    if (usesRoster) checkWriters(options, group, current());
     const report = await this.#gather<CensusReport>(deadline, (done) => this.#members.stability(group, others, done));
     const further = usesRoster ? [] : [...report.strangers, ...this.#knownMembers(group)];
     const missing = [...report.missing, ...further.filter((peer) => !others.includes(peer))];
@@ -77,7 +85,7 @@ export class MemberInquiries implements Inquiries {
       const message = `${missing.join(", ")} did not send their version vectors within ${deadline.timeoutMs} ms; nothing was collected`;
       throw new ReplicationError("TIMEOUT", message);
     }
-    if (usesRoster) checkWriters(options, group);
+    if (usesRoster) checkWriters(options, group, [...current(), ...report.strangers]);
     return { ...report, stable: report.stable };
   }
 

@@ -11,6 +11,7 @@ import { activate } from "../node/groups.ts";
 import { LocalRole } from "../node/local-role.ts";
 import { Probes } from "../node/probes.ts";
 import type { NodeHooks } from "../node/role.ts";
+import type { Roster } from "../node/settings.ts";
 import type { NodeParts } from "../node/start-node.ts";
 import { ReadBarrier, type ReadDemand } from "../replica/read-barrier.ts";
 import { clientsOf } from "../serving/protocol.ts";
@@ -18,7 +19,9 @@ import type { Link, PeerId } from "../transport.ts";
 import { serveClients } from "./client-links.ts";
 import { KnownPeers, toDial } from "./known-peers.ts";
 import type { NodeServices } from "./node-services.ts";
+import { mayReclaim } from "./reclaiming.ts";
 import { repeatRechecks } from "./repeated-rechecks.ts";
+import { Standings } from "./standings.ts";
 import { type StoredMembers, keepKnownMembers } from "./stored-members.ts";
 import { type DeleteGroup, Subdocuments } from "./subdocuments.ts";
 
@@ -42,7 +45,11 @@ export class MemberRole extends LocalRole {
       known.note(link);
       services.firstCopy?.linked();
     };
-    super(new Driver(parts, { ...hooks, linkUp }), parts.pins, hooks);
+    super(
+      new Driver(parts, { ...hooks, linkUp, mayReclaim: (id, from) => mayReclaim(services, id, from) }),
+      parts.pins,
+      hooks,
+    );
     this.#services = services;
     this.#clientEvents = parts.clientEvents;
     this.#known = known;
@@ -69,6 +76,9 @@ export class MemberRole extends LocalRole {
     if (fleet === undefined) {
       // Nothing is collected automatically without this. A server of a fleet does not know what the other servers hold.
       this.#stored = await keepKnownMembers(this.driver, members.collection, former);
+      const standings = new Standings(this.driver, members, this.#stored.standings);
+      this.#services.standings = members.standings = standings;
+      subscriptions.peers.add((_event, peer) => standings.release(peer));
       members.restores.resume(await this.driver.listNotes(ARRIVAL_NOTE), former === undefined);
     }
     this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
@@ -91,7 +101,8 @@ export class MemberRole extends LocalRole {
     if (options.redialKnownPeers ?? true) options.transport?.discovered(toDial(former?.peers ?? []), "record");
     const { known } = members.collection;
     const bans = options.transport?.bans;
-    const forgetBanned = (): void => known.ids.forEach((id) => bans?.isBanned?.(id) === true && known.forget(id));
+    const forgetBanned = (): void =>
+      known.ids.forEach((id) => bans?.isBanned?.(id) === true && this.#services.forgetMember(id));
     forgetBanned();
     if (bans !== undefined) this.driver.onStop(bans.onChange(forgetBanned));
     // The next run should find a new peer after a crash, too. A member cannot be forgotten before its link has ended.
@@ -130,7 +141,16 @@ export class MemberRole extends LocalRole {
   }
 
   protected override knownAddresses(former: readonly string[]): readonly string[] {
-    return this.#known.toStore(former);
+    const { standings } = this.#services;
+    return this.#known.toStore(former, (peer) => standings?.isGone(peer) === true);
+  }
+
+  /** Ephemeral members may write if a roster names them, but they are no part of its majority. */
+  override roster(group: Pick<Group, "domain">): Roster {
+    const { others, size } = super.roster(group);
+    const counts = (id: PeerId): boolean => this.#services.standings?.isEphemeral(id) !== true;
+    const lasting = others.filter(counts);
+    return { others: lasting, size: lasting.length + (counts(this.driver.id) ? size - others.length : 0) };
   }
 
   /** A new group has nothing to load, but the writes that follow take memory, and those cannot wait. */

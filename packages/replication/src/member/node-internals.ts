@@ -20,6 +20,7 @@ import { type CompareOptions, type ComparedContents, compareContents } from "./c
 import { type DrainOptions, type DrainResult, drain } from "./drain.ts";
 import type { FirstCopy } from "./first-copy.ts";
 import type { Fleet } from "./fleet.ts";
+import { type LeaveContext, type LeaveReport, absentMembers, leave } from "./leave.ts";
 import { MemberRole } from "./member-role.ts";
 import { type NodeExportOptions, exportNode } from "./node-export.ts";
 import type { NodeServices } from "./node-services.ts";
@@ -28,6 +29,7 @@ import { type Node, servicesOf } from "./node.ts";
 import type { PeerStatus } from "../node/node-reports.ts";
 import { clientsOf } from "../serving/protocol.ts";
 import { type FormerWrite, Receipts } from "./receipts.ts";
+import type { Standings } from "./standings.ts";
 import { UserWrites } from "./user-writes.ts";
 
 /** Groups looked at in one turn of the event loop. */
@@ -138,6 +140,20 @@ export class NodeInternals {
   /** Waits until the peers have confirmed everything that this node holds. */
   drain(options: DrainOptions): Promise<DrainResult> {
     return drain(this.#driver, this.#services.members, options);
+  }
+
+  /** As `Node.leave`, but the caller closes the node. */
+  leave(context: LeaveContext): Promise<LeaveReport> {
+    return leave(this.#services, context);
+  }
+
+  /** See {@link absentMembers}. */
+  absentMembers(): readonly PeerId[] {
+    return absentMembers(this.#services);
+  }
+
+  get standings(): Standings | undefined {
+    return this.#services.standings;
   }
 
   get firstCopy(): FirstCopy | undefined {

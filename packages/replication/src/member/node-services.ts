@@ -28,6 +28,7 @@ import { type Recorder, type Traffic, exportMetrics } from "./node-metrics.ts";
 import type { UserRate } from "../serving/user-rates.ts";
 import type { Receipts } from "./receipts.ts";
 import { checkDomain, checkMember } from "./rosters.ts";
+import type { Standings } from "./standings.ts";
 import type { UserWrites } from "./user-writes.ts";
 
 /** Unused groups are unloaded after at least this many were activated by a scan. */
@@ -41,6 +42,9 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare readonly access: AccessControl;
   /** Of a member with a storage of its own. */
   firstCopy: FirstCopy | undefined;
+  standings: Standings | undefined;
+  /** The attempt to leave that is under way, or has retired the node. */
+  leaving: Promise<unknown> | undefined;
   /** Of a member or a server of a fleet, except in a browser. */
   declare admission: HeapAdmission | undefined;
   declare accounts: Accounts | undefined;
@@ -109,6 +113,12 @@ export class NodeServices<OwnRole extends Role = Role> {
       withLags: (peers) => withLags(peers, lagsOf(this.#driver.core)),
       created: (id) => this.#noteLookalike(id),
     };
+  }
+
+  /** See `Node.forgetMember`. */
+  forgetMember(peer: string): boolean {
+    if (typeof peer === "string" && peer !== this.#driver.id) this.standings?.forget(peer);
+    return this.members.collection.known.forget(peer);
   }
 
   /** Tells every figure of this node to a registry, from now on. */

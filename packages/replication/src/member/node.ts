@@ -24,6 +24,7 @@ import { listSuperseded } from "../replica/superseded.ts";
 import type { PeerId } from "../transport.ts";
 import { type WaitOptions, checkWait } from "../waiting.ts";
 import { type ClientStatus, clientStatus } from "./client-status.ts";
+import { type LeaveOptions, type LeaveReport, leave, mayHoldOwnWrites } from "./leave.ts";
 import type { MetricsRegistry } from "../metrics.ts";
 import { clientsOf } from "../serving/protocol.ts";
 import type { NodeServices } from "./node-services.ts";
@@ -45,6 +46,7 @@ export class Node extends BaseNode {
   readonly #driver: Driver;
   readonly #services: NodeServices;
   readonly #inquiries: Inquiries;
+  #closing: Promise<void> | undefined;
 
   constructor(own: NodeServices, inquiries: Inquiries) {
     super(own.role);
@@ -83,8 +85,40 @@ export class Node extends BaseNode {
    * Stores all changes, disconnects, and closes the storage; idempotent. A changed group gets a snapshot, unless its
    * journal is below an eighth of its state. Rejects if the storage failed, in which case the unstored writes exist only
    * on peers. A server of a fleet takes no snapshots, and waits at most ten seconds for its database.
+   *
+   * An `ephemeral` member first delivers its writes and leaves. If that fails, it closes and rejects as {@link leave} does.
    */
   override close(): Promise<void> {
+    if (this.#driver.options.ephemeral !== true) return this.#close();
+    return (this.#closing ??= this.#deliver().finally(() => this.#close()));
+  }
+
+  async #deliver(): Promise<void> {
+    const services = this.#services;
+    await services.leaving?.catch(() => {});
+    if (services.standings?.hasLeft === false) await leave(services, { needs: mayHoldOwnWrites(services) });
+  }
+
+  /**
+   * Leaves the cluster (*preview*). It waits until the connected members have confirmed everything that this node holds, retires
+   * the node on all members, and closes it. Members that are down learn it from the others. Towards the end, writes throw
+   * `CLOSED`. The node becomes a member again if it is started and connects.
+   *
+   * If the drain fails, the node stays open and a member. The call then rejects with `TIMEOUT`, `STORAGE_FAILED`, the signal's
+   * reason, or `NO_MEMBERSHIP` if no other member replicates one of its domains. It also rejects with `INVALID_OPTIONS` on a node
+   * that is not a member, and with `CLOSED`.
+   */
+  async leave(options: LeaveOptions = {}): Promise<LeaveReport> {
+    this.#driver.checkOpen();
+    checkWait("leave", options as WaitOptions);
+    try {
+      return await leave(this.#services, options);
+    } finally {
+      if (this.#services.standings?.hasLeft === true) await this.close();
+    }
+  }
+
+  #close(): Promise<void> {
     const { fleet } = this.#services;
     fleet?.closing();
     // The notice and the rejected writes have reported that.
@@ -145,8 +179,8 @@ export class Node extends BaseNode {
    * members must be connected and respond within `timeoutMs` (10 000 by default). With `dryRun`, it only reports what
    * it would free. Counter rows that a copy of a member's data directory could still need stay, unless `force` is set.
    *
-   * Rejects with `NO_MEMBERSHIP` without a roster or `force`, or if a writer is not in the roster; with `TIMEOUT`, which names the missing
-   * members; and with `UNKNOWN_GROUP` or `CLOSED`.
+   * Rejects with `NO_MEMBERSHIP` without a roster or `force`, or if a member has written that is neither in the roster nor
+   * forgotten; with `TIMEOUT`, which names the missing members; and with `UNKNOWN_GROUP` or `CLOSED`.
    */
   async collect(id: GroupId, options: CollectOptions = {}): Promise<CollectionReport> {
     this.#driver.checkOpen();
@@ -166,7 +200,7 @@ export class Node extends BaseNode {
    */
   forgetMember(peer: PeerId): boolean {
     this.#driver.checkOpen();
-    return this.#services.members.collection.known.forget(peer);
+    return this.#services.forgetMember(peer);
   }
 
   /** Returns the connected clients, which `peers()` does not include. */

@@ -1,7 +1,7 @@
 import { formatGroupId, type GroupId, domainOf } from "@coppice/storage";
 import { invalid } from "../option-checks.ts";
 import type { GroupView } from "../core/directory/group.ts";
-import { outsidersIn } from "../core/sync/closed-membership.ts";
+import { actorsOf } from "../core/sync/closed-membership.ts";
 import { ReplicationError } from "../error.ts";
 import type { PeerId } from "../transport.ts";
 import type { ResolvedNodeOptions } from "../node/settings.ts";
@@ -20,11 +20,16 @@ export function checkMember({ rosters }: ResolvedNodeOptions, domain: string, se
   throw new ReplicationError("NO_MEMBERSHIP", message);
 }
 
-/** Throws `NO_MEMBERSHIP` for a group that somebody has written to whom its roster does not name. */
-export function checkWriters({ rosters }: ResolvedNodeOptions, { id, domain, vector }: GroupView): void {
-  const outsiders = outsidersIn(vector, rosters.get(domain) ?? []);
+/** Throws `NO_MEMBERSHIP` if one of `members` has written to a group whose roster does not name it. */
+export function checkWriters(
+  { rosters }: ResolvedNodeOptions,
+  { id, domain, vector }: GroupView,
+  members: readonly PeerId[],
+): void {
+  const roster = rosters.get(domain) ?? [];
+  const outsiders = members.filter((peer) => !roster.includes(peer) && actorsOf(vector, [peer]).length > 0);
   if (outsiders.length === 0) return;
-  const named = outsiders.slice(0, 3).join(", ");
-  const message = `group ${formatGroupId(id)} holds events of writers (${named}) that the roster of domain ${JSON.stringify(domain)} does not name: name every node that has ever written there`;
+  const named = [...new Set(outsiders)].slice(0, 3).join(", ");
+  const message = `group ${formatGroupId(id)} holds events of members (${named}) that the roster of domain ${JSON.stringify(domain)} does not name: name every node that has ever written there, or remove those that are gone with "coppice members remove" or forgetMember on every member`;
   throw new ReplicationError("NO_MEMBERSHIP", message);
 }

@@ -1,12 +1,14 @@
-// What a member remembers of its cluster across restarts, in four of its small files. All are JSON.
+// What a member remembers of its cluster across restarts, in five of its small files. All are JSON.
 import type { NodeRecord } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../bytes.ts";
 import type { Collection } from "../core/sync/collection.ts";
 import type { FormerLineage } from "../core/sync/lineage.ts";
 import type { OutsideCause } from "../core/sync/outside-deletions.ts";
+import { STANDING_STATES } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
 import { FirstCopy } from "./first-copy.ts";
 import { announcedPeers } from "./known-peers.ts";
+import type { StandingsFile, StoredStandings } from "./standings.ts";
 
 /** A list of peer ids. */
 const MEMBERS_FILE = "known-members";
@@ -16,8 +18,11 @@ const LINEAGE_FILE = "lineage";
 const FIRST_COPY_FILE = "first-copy";
 /** `cause`: present while the node has deletions from outside the membership; see `outside-deletions.ts`. */
 const OUTSIDE_FILE = "outside";
+/** `StoredStandings`. */
+const STANDINGS_FILE = "standings";
 
 export interface StoredMembers {
+  readonly standings: StandingsFile;
   /** Call it once, after the stored groups are listed. */
   firstCopy(): FirstCopy;
   readonly outsideCause: OutsideCause | undefined;
@@ -46,7 +51,9 @@ export async function keepKnownMembers(
   const copy = new JsonFile(driver, FIRST_COPY_FILE);
   const expected = await copy.read((stored) => Number((stored as { groups?: unknown } | undefined)?.groups));
   const outside = new JsonFile(driver, OUTSIDE_FILE);
+  const standings = new JsonFile(driver, STANDINGS_FILE);
   return {
+    standings: { stored: await standings.read(storedStandings), save: (value) => standings.save(value) },
     outsideCause: await outside.read((stored) => (stored as { cause?: OutsideCause } | undefined)?.cause),
     saveOutside: (cause) => outside.write({ cause }),
     firstCopy() {
@@ -57,7 +64,8 @@ export async function keepKnownMembers(
       const stored = { isNewMember: wasNeverLinked && !hasForeignGroups, expected: expected || 0 };
       return new FirstCopy(driver.core, known, stored, (groups) => copy.write({ groups }));
     },
-    flush: async () => void (await Promise.all([members.flush(), processes.flush(), copy.flush(), outside.flush()])),
+    flush: async () =>
+      void (await Promise.all([members, processes, copy, outside, standings].map((file) => file.flush()))),
   };
 }
 
@@ -71,6 +79,17 @@ function formerLineage(stored: unknown, record: NodeRecord | undefined): FormerL
   return { vouched: strings(vouched), isClosed: record?.clean === true && record.starts === starts };
 }
 
+function storedStandings(stored: unknown): StoredStandings | undefined {
+  if (stored === undefined) return undefined;
+  const { standings, forgotten } = stored as StoredStandings;
+  for (const { peer, serial, state, isEphemeral, processes } of standings) {
+    strings([peer, ...processes]);
+    const isValid = Number.isSafeInteger(serial) && serial >= 0 && typeof isEphemeral === "boolean";
+    if (!isValid || !STANDING_STATES.includes(state)) throw new TypeError("not a list of standings");
+  }
+  return { standings, forgotten: strings(forgotten) };
+}
+
 function strings(list: unknown): string[] {
   if (Array.isArray(list) && list.every((item) => typeof item === "string")) return list;
   throw new TypeError("not a list of strings");
@@ -82,6 +101,7 @@ class JsonFile {
   readonly #name: string;
   #writing = Promise.resolve();
   #unsaved: unknown;
+  #hasFailed = false;
   /** Whether `read` has found no file. */
   wasAbsent = false;
 
@@ -107,6 +127,13 @@ class JsonFile {
     void this.flush();
   }
 
+  /** Resolves to whether the value, or a later one, was stored. */
+  async save(value: unknown): Promise<boolean> {
+    this.#unsaved = value;
+    await this.flush();
+    return !this.#hasFailed;
+  }
+
   flush(): Promise<void> {
     return (this.#writing = this.#writing.then(() => this.#save()));
   }
@@ -117,7 +144,9 @@ class JsonFile {
     this.#unsaved = undefined;
     try {
       await this.#driver.storage.writeSecret(this.#name, encodeJson(value));
+      this.#hasFailed = false;
     } catch (error) {
+      this.#hasFailed = true;
       this.#unsaved ??= value;
       this.#failed(error);
     }

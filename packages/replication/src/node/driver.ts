@@ -70,6 +70,8 @@ export interface DriverHooks extends Pick<CoreOptions, "storesStates" | "unstore
   received?(bytes: number): void;
   /** A tick has ended, and the core is not running. */
   ticked?(): void;
+  /** Whether the rights of an actor may be reclaimed without a roster. */
+  mayReclaim?(group: GroupId, from: Actor): boolean;
   /** Called before the core gets the link. */
   linkUp?(link: Link): void;
 }
@@ -132,7 +134,9 @@ export class Driver {
       random: Math.random,
       actor: (fresh) => (fresh ? newActor() : processActor),
       rosters: options.rosters,
-      checkMembership: (group) => void rosterOf(options, domainOf(group), id),
+      checkMembership: (group, from) => {
+        if (from === undefined || !this.#hooks.mayReclaim?.(group, from)) rosterOf(options, domainOf(group), id);
+      },
       types: options.types,
       domains: options.domains,
       selections: options.replicate && [...options.replicate, ...pins],

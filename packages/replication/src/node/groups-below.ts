@@ -64,7 +64,8 @@ async function awaitLists(role: Role, id: GroupId, signal: AbortSignal | undefin
     );
   const { lists } = core.role;
   const mayHave = (peer: Peer): boolean => !lists?.lacks(peer, domain, !!due);
-  const counts = (peer: Peer): boolean => peer.replicates({ key, domain }) && among?.has(peer.id) !== false;
+  const counts = (peer: Peer): boolean =>
+    peer.replicates({ key, domain }) && (among?.has(peer.id) ?? (!!due || !peer.isTransient));
   for (;;) {
     driver.checkOpen();
     role.checkServed({ id, key });

@@ -181,6 +181,11 @@ export interface NodeOptions<Word extends string = never> {
    * lacks. It has no effect once another member has linked. Default false.
    */
   readonly soleMember?: boolean;
+  /**
+   * Makes this a short-lived member (*preview*). `close` delivers its writes and leaves the cluster. After a crash, the other members
+   * forget it within about a minute. It never counts towards a quorum or another member's drain. Default false.
+   */
+  readonly ephemeral?: boolean;
   /** How often all groups are compared with a random peer, in milliseconds. Default 5 000. */
   readonly syncIntervalMs?: number;
   /**
@@ -217,6 +222,7 @@ export type OfMembers =
   | "rosters"
   | "collectClientRows"
   | "soleMember"
+  | "ephemeral"
   | "redialKnownPeers"
   | "peerExchange";
 
@@ -260,6 +266,7 @@ export function checkNodeOptions(options: NodeOptions): void {
     rosters: true,
     collectClientRows: true,
     soleMember: true,
+    ephemeral: true,
     redialKnownPeers: true,
     peerExchange: true,
     feeds: true,
@@ -269,8 +276,10 @@ export function checkNodeOptions(options: NodeOptions): void {
   checkNames("createNode", options, names);
   if (options.fleetPollMs !== undefined && options.fleet === undefined)
     throw invalid("fleetPollMs needs the option fleet");
-  for (const name of ["collectClientRows", "soleMember"] as const)
+  for (const name of ["collectClientRows", "soleMember", "ephemeral"] as const)
     if (typeof (options[name] ?? false) !== "boolean") throw invalid(`${name} must be true or false`);
+  if (options.ephemeral === true && (!options.transport || (options.credential ?? options.tabs) !== undefined))
+    throw invalid("ephemeral is for members: it needs a transport, and excludes credential, tabs and fleet");
   checkTransport("clients", options.clients);
   checkRole(options);
   checkAccess(options.access);

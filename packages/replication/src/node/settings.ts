@@ -50,6 +50,7 @@ export interface ResolvedNodeOptions {
   readonly rosters: ReadonlyMap<string, readonly PeerId[]>;
   readonly collectClientRows?: boolean | undefined;
   readonly soleMember?: boolean | undefined;
+  readonly ephemeral?: boolean | undefined;
   /** Default true. */
   readonly redialKnownPeers?: boolean | undefined;
   /** Default true. */

@@ -50,7 +50,7 @@ export class ReadBarrier {
     checkAborted(deadline.signal);
     if (point === undefined) return;
     // Such a token names only some of its events.
-    const peers = point.vector.get(ALL_ACTORS) > 0 ? core.peersOf(name).length : 0;
+    const peers = point.vector.get(ALL_ACTORS) > 0 ? core.peersOf(name).filter((peer) => !peer.isTransient).length : 0;
     if (peers > 0) await this.from(peers, deadline);
     if (isReached(core.groups.get(name.key), point)) return;
     await waitFor({

@@ -171,6 +171,7 @@ export class ClientProtocol implements Serving {
   linkUp(link: Link): void {
     const former = this.#clients.get(link.peer);
     if (former !== undefined) this.#remove(former);
+    if (this.#environment.isRetiring()) return this.#effects.drop(link.peer);
     // It would write under that member's actors.
     if (link.peer === this.#environment.self || this.#core.peers.members.has(link.peer))
       return this.#effects.drop(link.peer);

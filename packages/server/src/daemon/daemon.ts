@@ -65,6 +65,7 @@ export interface DaemonOptions {
   readonly mdns: boolean;
   readonly collectClientRows: boolean;
   readonly soleMember: boolean;
+  readonly ephemeral: boolean;
   /** An invite to join with. */
   readonly invite: Invite | undefined;
   /** A file with the key of a private network. */
@@ -142,10 +143,10 @@ export async function runDaemon(options: DaemonOptions, log: Log, stop: AbortSig
     const unfollow = gateway === undefined ? undefined : followRenewals(http, gateway, log);
     try {
       announce(options, node, gateway, log);
-      await Promise.race([whenAborted(stop), whenAborted(lost.signal)]);
+      await Promise.race([stop, lost.signal, members.left.signal].map(whenAborted));
       // No retry can help: a supervisor starts the node again, or the process that took over goes on.
       lost.signal.throwIfAborted();
-      logStopping(log, stop);
+      logStopping(log, stop.aborted ? stop : members.left.signal);
       await gateway?.drain(http?.drainMs ?? 0);
     } finally {
       unfollow?.();
@@ -243,6 +244,7 @@ async function openNode(
       rosters: rostersOf(options.domains),
       collectClientRows: options.collectClientRows,
       soleMember: options.soleMember,
+      ephemeral: options.ephemeral,
       ...(interest === undefined ? {} : { domains: interest }),
       snapshotIntervalMs,
       syncIntervalMs,

@@ -41,6 +41,7 @@ const REFUSED: { readonly [Name in SettingName]?: string } = {
   interest: "every server serves every group",
   collectClientRows: "it collects no counter rows",
   soleMember: "its clients get the same guarantees without it",
+  ephemeral: "its servers can come and go without it",
   storage: ONE_STORAGE,
   fresh: ONE_STORAGE,
   backupTo: OWN_BACKUPS,

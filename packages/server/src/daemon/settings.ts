@@ -55,6 +55,7 @@ export interface Settings extends AccessSettings, BackupSettings, HttpSettings {
   readonly mdns: boolean;
   readonly networkKeyFile?: string;
   readonly collectClientRows: boolean;
+  readonly ephemeral: boolean;
   readonly soleMember: boolean;
   /** The domains to replicate; without it, all. */
   readonly interest?: readonly string[];
@@ -183,6 +184,13 @@ export const SETTINGS: readonly Setting[] = [
     kind: "list",
     option: "--interest <domain...>",
     description: "replicate only groups of these domains (the first part of their ids); default: all",
+  },
+  {
+    name: "ephemeral",
+    kind: "flag",
+    option: "--ephemeral",
+    description: "leave the cluster when stopped, and never count towards a quorum (preview)",
+    fallback: false,
   },
   {
     name: "soleMember",

@@ -18,6 +18,7 @@ import { diagnosisRoutes, fleetDiagnosisRoutes } from "./routes/doctor.ts";
 import { ServerError, invalidOptions } from "../error.ts";
 import { exportMemberMetrics } from "../members/member-metrics.ts";
 import type { Members } from "../members/members.ts";
+import { leaveRoute } from "./routes/leave.ts";
 import { memberRoutes } from "./routes/members.ts";
 import type { ReadyWhen } from "../members/catch-up-watch.ts";
 import { bracketed, checkBind, comparedHost, comparedOrigin, hostNames, listen } from "./server/address.ts";
@@ -440,6 +441,7 @@ function addRoutes(
   if (context.fleet !== undefined) fleetDiagnosisRoutes(app, context.node, context.fleet, readiness, options.notices);
   if (members === undefined || context.fleet !== undefined) return;
   memberRoutes(app, context, members);
+  leaveRoute(app, context, members, readiness);
   diagnosisRoutes(app, { ...options, members, readiness });
 }
 

@@ -18,6 +18,7 @@ export interface Member {
   readonly clockOffsetMs: number | null;
   /** Whether it admits peers that were added or invited elsewhere. */
   readonly takesIntroductions: boolean | null;
+  readonly ephemeral?: true;
 }
 
 /** `GET /v1/members` */

@@ -146,3 +146,34 @@ test("records come to the same names in any order, and what makes no sense is le
   const members = [null, { peer: "x" }, { peer: STRANGER, report: { seq: 1 }, given: { name: 5 }, missingSince: 1e30 }];
   expect(parseRecords(JSON.stringify({ version: 1, members }))).toEqual([{ peer: STRANGER }]);
 });
+
+test("members that leave drop out of the list, and a failed leave changes nothing", { tags: "deep" }, async () => {
+  const a = await new TestDaemon().start({ name: "a", allowAny: true });
+  await a.run("do", "shop/n", "increment", "--type", "gcounter");
+  expect(await a.run("leave")).toMatch(/has not left.*exit 6/s);
+  const b = await new TestDaemon().start({ name: "b", peer: [a.address], allowAny: true });
+  const job = await new TestDaemon().start({ name: "job", peer: [a.address], ephemeral: true });
+  await expect.poll(() => a.run("members")).toContain("job linked (ephemeral)");
+  await job.run("do", "shop/n", "increment", "--type", "gcounter");
+  await job.stop();
+  await a.lists("a self", "b linked");
+  expect(await a.run("leave")).toBe("left: 1 peer up to date\nexit 0");
+  await b.lists("b self");
+  expect(await b.run("get", "shop/n")).toBe("2\nexit 0");
+  await b.stop();
+  await b.start({ name: "b", peer: [a.address] });
+  await b.lists("b self");
+  expect(await b.run("members", "add", a.id)).toContain("not linked yet");
+});
+
+test("a single daemon reclaims its stock after a restart", { tags: "deep" }, async () => {
+  const a = await new TestDaemon().start({});
+  await a.run("do", "shop/stock", "increment", "10", "--type", "boundedcounter");
+  await a.stop();
+  await a.start({});
+  expect(await a.run("do", "shop/stock", "decrement")).toContain('"holders" lists');
+  const [actor = ""] = /"[\da-f]{32}"/.exec(await a.run("do", "shop/stock", "holders")) ?? [];
+  await a.run("do", "shop/stock", "reclaim", actor);
+  await a.run("do", "shop/stock", "decrement");
+  expect(await a.run("get", "shop/stock")).toBe("9\nexit 0");
+});

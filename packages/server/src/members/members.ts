@@ -34,6 +34,8 @@ export interface MembersOptions {
 
 /** Follows who the members are and which of them this node reaches, until it is disposed. */
 export class Members implements AsyncDisposable {
+  /** Aborted once this node has left the cluster, which stops the daemon. */
+  readonly left: AbortController = new AbortController();
   readonly #options: MembersOptions;
   readonly #node: Node;
   readonly #internals: NodeInternals;
@@ -85,14 +87,14 @@ export class Members implements AsyncDisposable {
     await this.#save().catch(() => undefined);
   }
 
-  /** See {@link MembersOptions.configured}. */
+  /** See {@link MembersOptions.configured}; without the members that have left. */
   get configured(): readonly string[] {
-    return this.#options.configured;
+    return this.#options.configured.filter((given) => !this.#isGone(peerIdOf(given) ?? ""));
   }
 
   /** Whether the node knows of anybody else. */
   get expectsPeers(): boolean {
-    return this.#states.size > 1 || this.#options.configured.length > 0;
+    return this.#states.size > 1 || this.configured.length > 0;
   }
 
   /** How the node was told of other members, if it was. */
@@ -117,6 +119,7 @@ export class Members implements AsyncDisposable {
         version: report?.version ?? null,
         clockOffsetMs: offsets.get(peer) ?? null,
         takesIntroductions: report?.takesIntroductions ?? null,
+        ...(this.#isEphemeral(peer) && { ephemeral: true }),
       };
     });
     const rank = ({ state }: Member): number => Number(state !== "self");
@@ -135,7 +138,10 @@ export class Members implements AsyncDisposable {
       const report = isMissing(member) ? undefined : this.#records.get(member.peer)?.report;
       return report === undefined ? [] : rosterDifferences(own, report, displayName(member));
     });
-    return [...differences, ...strangersIn(this.#internals.rosters, (peer) => this.#states.has(peer))];
+    return [
+      ...differences,
+      ...strangersIn(this.#internals.rosters, (peer) => this.#states.has(peer) || this.#isEphemeral(peer)),
+    ];
   }
 
   /** Admits a peer, given by its id or its address, here and wherever introductions are taken. Throws `INVALID_REQUEST`. */
@@ -149,6 +155,7 @@ export class Members implements AsyncDisposable {
     if (peer === this.#node.id) throw invalid("that is this node, which is a member already");
     if (name !== undefined) this.#checkName(peer, name);
     await this.#options.admission.add(peer, name);
+    this.#internals.standings?.expect(peer);
     this.#update();
     if (name !== undefined) await this.rename(peer, name);
     return peer;
@@ -156,6 +163,9 @@ export class Members implements AsyncDisposable {
 
   /** Removes a member on all nodes, whatever their settings say. Throws `NOT_FOUND`, `INVALID_REQUEST`. */
   async remove(given: string, isForced: boolean): Promise<void> {
+    // A member that has left is not listed, but is still admitted.
+    if (!this.#states.has(given) && (this.#isGone(given) || this.#isEphemeral(given)))
+      return await this.#options.admission.ban(given, "");
     const member = this.find(given);
     if (member.state === "self") throw invalid("a node cannot remove itself: run this on another member");
     const reached = this.#reached(member.peer);
@@ -170,6 +180,29 @@ export class Members implements AsyncDisposable {
     }
     await this.#options.admission.ban(member.peer, member.name);
     this.#update();
+  }
+
+  /** Throws `INVALID_REQUEST` if other members would lose each other without this node. */
+  checkDispensable(): void {
+    // A program sends no report, so its links are unknown.
+    const [first, ...others] = this.list().filter(
+      (one) => one.state === "linked" && one.version !== null && !one.ephemeral,
+    );
+    if (first === undefined) return;
+    const reached = this.#reached(this.#node.id, first.peer);
+    const names = others.filter(({ peer }) => !reached.has(peer)).map(displayName);
+    if (names.length === 0) return;
+    throw invalid(
+      `${displayName(first)} reaches ${names.join(", ")} only through this node: link them first ("coppice members add" with the address, on both sides), or use --force`,
+    );
+  }
+
+  #isGone(peer: string): boolean {
+    return this.#internals.standings?.isGone(peer) === true;
+  }
+
+  #isEphemeral(peer: string): boolean {
+    return this.#internals.standings?.isEphemeral(peer) === true;
   }
 
   /** Names a member on all nodes. Throws `NOT_FOUND`, `INVALID_REQUEST`. */
@@ -204,7 +237,8 @@ export class Members implements AsyncDisposable {
     if (reports === undefined) this.#linksOfOlder.set(by, members);
     else this.#linksOfOlder.delete(by);
     const told = reports === undefined ? [] : (parseRecords(Buffer.from(reports).toString()) ?? []);
-    const isMember = (peer: string): boolean => this.#states.has(peer) || !roll.isRemoved(peer);
+    const isMember = (peer: string): boolean =>
+      !this.#isGone(peer) && (this.#states.has(peer) || !roll.isRemoved(peer));
     const news = told.filter((record) => isMember(record.peer) && this.#records.merge(record));
     if (news.length > 0) roll.decided();
     this.#update();
@@ -230,8 +264,11 @@ export class Members implements AsyncDisposable {
       ...peers.filter(({ addresses }) => addresses.length > 0).map(({ id }) => id),
     ]);
     for (const peer of certain) this.#records.add(peer);
+    // A forced collection must also know the removed members that this node has never met.
+    for (const { peer, isBanned } of roll.entries()) if (isBanned) this.#internals.standings?.forget(peer);
     for (const { peer } of this.#records.all()) {
-      if (roll.isBanned(peer) || (roll.isRemoved(peer) && !certain.has(peer))) this.#records.delete(peer);
+      if (roll.isBanned(peer) || this.#isGone(peer) || (roll.isRemoved(peer) && !certain.has(peer)))
+        this.#records.delete(peer);
     }
     const linked = new Set(peers.map(({ id }) => id));
     for (const peer of this.#linksOfOlder.keys()) if (!linked.has(peer)) this.#linksOfOlder.delete(peer);
@@ -256,6 +293,8 @@ export class Members implements AsyncDisposable {
     this.#states = new Map();
     for (const record of this.#records.all()) {
       const [state, known] = [stateOf(record.peer), former.get(record.peer)];
+      // Its absence is no fault.
+      if (state === "missing" && this.#isEphemeral(record.peer)) continue;
       record.missingSince = state === "missing" ? (record.missingSince ?? lastLinkedAt(known)) : undefined;
       this.#states.set(
         record.peer,
@@ -279,8 +318,8 @@ export class Members implements AsyncDisposable {
   }
 
   /** The members that a chain of links leads to, leaving one out. */
-  #reached(without?: string): ReadonlySet<string> {
-    const reached = new Set([this.#node.id]);
+  #reached(without?: string, from: string = this.#node.id): ReadonlySet<string> {
+    const reached = new Set([from]);
     for (const peer of reached) {
       const linked = this.#linksOfOlder.get(peer) ?? this.#records.get(peer)?.report?.linked ?? [];
       for (const next of linked) if (next !== without) reached.add(next);

@@ -12,7 +12,7 @@ export interface EventNote {
 /** Says whether the group's members are known. */
 interface Membership {
   /** Throws `NO_MEMBERSHIP` unless it is known who else may write. */
-  checkMembership(): void;
+  checkMembership(from?: Actor): void;
 }
 
 /** A group's transaction of one tick: its stamp moves on with each `mutate`, and it writes into the tick's builder. */
@@ -70,8 +70,8 @@ export class GroupTransaction implements Transaction {
     if (!this.#isOpen) throw new TypeError("a mutator was used outside the mutate() callback it was given to");
   }
 
-  checkMembership(): void {
-    this.#membership?.checkMembership();
+  checkMembership(from?: Actor): void {
+    this.#membership?.checkMembership(from);
   }
 
   needs({ actor, seq }: Dot, isUndone?: boolean): void {

@@ -12,8 +12,8 @@ export interface Issued {
 export interface IncarnationEnvironment {
   /** The actor of this process in an epoch, by default the first; or with `fresh` one that was never used. */
   actor(fresh: boolean, epoch?: number): Actor;
-  /** Throws `NO_MEMBERSHIP` unless the group's domain has a roster. */
-  checkMembership(group: GroupId): void;
+  /** Throws `NO_MEMBERSHIP` unless the group's domain has a roster, or reclaiming the rights of `from` needs none. */
+  checkMembership(group: GroupId, from?: Actor): void;
   notice(code: string, message: string, about: NoticeSubject): void;
 }
 
@@ -62,8 +62,8 @@ export class Incarnation {
   }
 
   /** Throws `NO_MEMBERSHIP` unless it is known who else may write. */
-  checkMembership(): void {
-    this.#environment.checkMembership(this.#group);
+  checkMembership(from?: Actor): void {
+    this.#environment.checkMembership(this.#group, from);
   }
 
   /** Event `seq` was issued. */

@@ -81,7 +81,8 @@ export class OwnSelection {
   /** A peer has told that it has these events of a group. One that may let go of the group itself does not count. */
   heard(peer: Peer, group: Group, vector: VersionVector): void {
     const confirmed = (run: Run): void => this.#rules?.confirmed(group, run);
-    if (peer.isPartial || group.engine?.unacknowledged.acknowledge(vector, confirmed) !== true) return;
+    if (peer.isPartial || peer.isTransient) return;
+    if (group.engine?.unacknowledged.acknowledge(vector, confirmed) !== true) return;
     // What was journalled once more behind the last snapshot goes with the next.
     group.snapshotVersion = -1;
     this.settle(group);

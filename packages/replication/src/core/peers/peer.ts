@@ -78,6 +78,8 @@ export class Peer {
   /** Selections of this node that it was told of and has not answered, and whether it ever answered one. */
   readonly unanswered: Set<string> = new Set();
   knowsSelections = false;
+  /** Of a member that is ephemeral or leaving. It does not count as a replica. */
+  declare isTransient: boolean | undefined;
   /** Of a server that has accepted no credential yet: whether a message is kept for later; see `Greeting`. */
   declare holdsBack: ((message: Uint8Array, key: string | undefined) => boolean) | undefined;
   /** What it has asked for; see `responsesOf`. */

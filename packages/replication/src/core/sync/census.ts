@@ -10,7 +10,7 @@ import { nodeDigits } from "../node-name.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
-import type { Known } from "../wire/messages.ts";
+import type { Known, Standing } from "../wire/messages.ts";
 import type { KnownMembers } from "./known-members.ts";
 import type { Lineage } from "./lineage.ts";
 import type { Stability, StabilityReport } from "./stability.ts";
@@ -37,6 +37,8 @@ interface Round {
   readonly unanswered: Set<Peer>;
   readonly lineages: Map<PeerId, readonly string[]>;
   readonly named: Set<PeerId>;
+  /** As of the round's start: the vectors may lack events that were handed over later. */
+  readonly standings: readonly Standing[];
   vectors: StabilityReport | undefined;
 }
 
@@ -50,7 +52,7 @@ export class Census {
 
   /** Returns how to stop, which calls back with what is known then. */
   ask(group: Group, members: readonly PeerId[], done: Round["done"]): () => void {
-    const { core, stability } = this.#environment;
+    const { core, stability, known } = this.#environment;
     const peers = members.flatMap((id) => core.peers.members.get(id) ?? []);
     const round: Round = {
       done,
@@ -58,6 +60,7 @@ export class Census {
       unanswered: new Set(),
       lineages: new Map(),
       named: new Set(),
+      standings: [...known.standings.values()],
       vectors: undefined,
     };
     this.#rounds.add(round);
@@ -104,19 +107,28 @@ export class Census {
     round.done({
       stable: missing.length === 0 ? round.vectors?.stable : undefined,
       missing,
-      strangers: [...round.named].filter((id) => id !== self && !known.ids.has(id)),
-      isAccounted: account(round.lineages.set(self, lineage.vouched), lineage.isOnlyCopy),
+      strangers: [...round.named].filter((id) => id !== self && !known.ids.has(id) && !known.isGone(id)),
+      isAccounted: account(round.lineages.set(self, lineage.vouched), round.standings, lineage.isOnlyCopy),
     });
   }
 }
 
 /**
- * A member's actor is accounted for if its storage vouches for it. A client may continue its row on a copy that no member knows
+ * A member's actor is accounted for if its storage vouches for it, or did so when it left.
+ * A client may continue its row on a copy that no member knows
  * of, and the join of that copy with another member would count the row again. Even a sole member may gain a peer later,
  * so it accounts for clients only if it has no copies.
  */
-function account(lineages: ReadonlyMap<PeerId, readonly string[]>, isOnlyCopy: boolean): CensusReport["isAccounted"] {
+function account(
+  lineages: ReadonlyMap<PeerId, readonly string[]>,
+  standings: readonly Standing[],
+  isOnlyCopy: boolean,
+): CensusReport["isAccounted"] {
   const vouched = new Map([...lineages].map(([id, processes]) => [nodeDigits(id), new Set(processes)]));
+  for (const { peer, processes } of standings) {
+    const node = nodeDigits(peer);
+    vouched.set(node, new Set([...(vouched.get(node) ?? []), ...processes]));
+  }
   return (actor) =>
     isRecounting(actor)
       ? isOnlyCopy && lineages.size === 1

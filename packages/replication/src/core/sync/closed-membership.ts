@@ -107,10 +107,10 @@ function writersOf(ids: readonly string[]): ReadonlySet<string> {
   return new Set(ids.map(nodeDigits));
 }
 
-/** The actors of a vector that belong to none of these nodes. */
-export function outsidersIn(vector: VersionVector, ids: readonly string[]): readonly Actor[] {
+/** The actors of a vector that belong to one of these nodes. */
+export function actorsOf(vector: VersionVector, ids: readonly string[]): readonly Actor[] {
   const writers = writersOf(ids);
-  return [...vector].map(([actor]) => actor).filter((actor) => !writers.has(actorNode(actor)));
+  return [...vector].map(([actor]) => actor).filter((actor) => writers.has(actorNode(actor)));
 }
 
 function runActors(bytes: Uint8Array): readonly (readonly [Actor, number])[] {

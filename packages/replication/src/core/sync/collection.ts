@@ -96,10 +96,10 @@ export class Collection {
   }
 
   /** Tests for the actors whose rows could be collected if no data directory had ever been copied. */
-  knownWriters(): (actor: Actor) => boolean {
+  knownWriters(former: Iterable<PeerId> = this.known.standings.keys()): (actor: Actor) => boolean {
     let nodes: ReadonlySet<string> | undefined;
     return (actor) => {
-      nodes ??= new Set([this.#environment.self, ...this.known.ids].map(nodeDigits));
+      nodes ??= new Set([this.#environment.self, ...this.known.ids, ...former].map(nodeDigits));
       return isRecounting(actor) || nodes.has(actorNode(actor));
     };
   }

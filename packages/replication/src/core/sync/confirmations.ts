@@ -16,6 +16,8 @@ export interface Storing {
 }
 
 export class Confirmations {
+  /** Whether this member is ephemeral or leaving. It then acknowledges nothing to members, so no version counts it. */
+  isTransient = false;
   readonly #core: CoreEnvironment;
   readonly #storing: Storing;
 
@@ -27,6 +29,7 @@ export class Confirmations {
   /** Acknowledges a run to a peer once it is committed here, and with `wantsDurable` once it is on stable storage. */
   answer(peer: Peer, group: Group, run: Pick<Run, "actor" | "lastSeq">, wantsDurable: boolean): void {
     if (group.vector.get(run.actor) < run.lastSeq) return;
+    if (this.isTransient && this.#core.peers.members.has(peer.id)) return;
     const { epoch, key, engine } = group;
     const { actor, lastSeq: seq } = run;
     let isStored = false;

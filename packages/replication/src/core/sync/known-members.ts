@@ -1,11 +1,14 @@
 // Every member that this node has ever linked with. Any of them may hold writes that this node lacks.
 import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
+import type { Standing } from "../wire/messages.ts";
 
 /** A node with so many has some that never return, so further ones change nothing. */
 const KNOWN_MAX = 1000;
 
 export class KnownMembers {
+  /** `member/standings.ts` maintains them. */
+  standings: ReadonlyMap<PeerId, Standing> = new Map();
   readonly #core: CoreEnvironment;
   readonly #ids = new Set<PeerId>();
   #save: ((ids: readonly PeerId[]) => void) | undefined;
@@ -40,6 +43,11 @@ export class KnownMembers {
     if (this.#core.peers.members.has(id) || !this.#ids.delete(id)) return false;
     this.#save?.([...this.#ids]);
     return true;
+  }
+
+  /** Whether a member has left or was lost, and has no link. */
+  isGone(id: PeerId): boolean {
+    return (this.standings.get(id)?.state ?? "active") !== "active" && !this.#core.peers.members.has(id);
   }
 
   /** Those that are not linked, or do not take part in automatic collection. */

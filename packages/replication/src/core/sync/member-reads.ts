@@ -11,7 +11,7 @@ import type { Peer } from "../peers/peer.ts";
 export interface ReadLevel {
   /** How many distinct peers must be heard. */
   readonly replicas: number;
-  /** The peers that count; undefined means all. */
+  /** The peers that count; undefined means all, but transient ones only with `due`. */
   readonly among: ReadonlySet<PeerId> | undefined;
   /**
    * Peers that must be heard in any case: linked or not, and even if they do not count or do not replicate the group. With this
@@ -111,7 +111,7 @@ export class MemberReads {
     }
     question.answered.set(peer.id, message.epoch);
     const done = (): void => {
-      if (question.among?.has(peer.id) !== false) question.replicas--;
+      if (question.among?.has(peer.id) ?? (question.due || !peer.isTransient)) question.replicas--;
       this.#settle(peer.id, message.id, question);
     };
     question.stops.push(this.#catchUp.reach(question.group, message, done, peer.id));

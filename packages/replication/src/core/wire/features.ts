@@ -27,6 +27,8 @@ export const FEATURES = [
   "quiet",
   // Between members, a comparison of selected groups includes the deleted ones.
   "tombstones",
+  // The member stores and passes on the message `standings`.
+  "standings",
 ] as const;
 
 export type Feature = (typeof FEATURES)[number];

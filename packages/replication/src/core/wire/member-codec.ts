@@ -22,6 +22,7 @@ import {
 import {
   APPROACHES,
   CHECKSUM_BUCKETS_MAX,
+  STANDING_STATES,
   type Bundle,
   type Check,
   type Checksums,
@@ -31,6 +32,8 @@ import {
   type Message,
   type Objection,
   type Sketch,
+  type Standing,
+  type StandingsMessage,
   type State,
 } from "./messages.ts";
 import { CELL_WORDS } from "./sketch.ts";
@@ -83,6 +86,8 @@ function writeAny(writer: Writer, message: Message): void {
       writer.byte(Number(message.isOverruled));
       writeGroup(writer, message.group);
       return message.vector.encode(writer);
+    case "standings":
+      return writeStandings(writer, message);
     case "users":
       return writeStrings(writer, message.users);
     case "limit":
@@ -128,6 +133,13 @@ function readAny(reader: Reader, kind: string | undefined): Message | undefined 
       return { kind, approach: APPROACHES[reader.uintMax(APPROACHES.length - 1, "an approach")] ?? "waits" };
     case "objection":
       return readObjection(reader);
+    case "standings":
+      return {
+        kind,
+        isReply: readFlag(reader),
+        isTransient: readFlag(reader),
+        standings: readMany(reader, 5, readStanding),
+      };
     case "select":
     case "credential":
     case "selections":
@@ -198,6 +210,25 @@ function writeMembers(writer: Writer, members: readonly Member[]): void {
     writeStrings(writer, addresses);
     writeStrings(writer, domains);
   }
+}
+
+function writeStandings(writer: Writer, { isReply, isTransient, standings }: StandingsMessage): void {
+  writer.byte(Number(isReply));
+  writer.byte(Number(isTransient));
+  writer.uint(standings.length);
+  for (const { peer, serial, state, isEphemeral, processes } of standings) {
+    writer.string(peer);
+    writer.uint(serial);
+    writer.byte(STANDING_STATES.indexOf(state));
+    writer.byte(Number(isEphemeral));
+    writeStrings(writer, processes);
+  }
+}
+
+function readStanding(reader: Reader): Standing {
+  const [peer, serial] = [reader.string(), reader.uintMax(2 ** 52, "a serial")];
+  const state = STANDING_STATES[reader.uintMax(STANDING_STATES.length - 1, "a standing")] ?? "active";
+  return { peer, serial, state, isEphemeral: readFlag(reader), processes: readStrings(reader) };
 }
 
 function readCheck(reader: Reader): Check {

@@ -71,6 +71,7 @@ const KINDS = [
   "bundle",
   "outside",
   "objection",
+  "standings",
 ];
 const INTENTS: readonly VectorIntent[] = ["ask", "answer", "tell"];
 const REPAIRED = 1;
@@ -86,7 +87,7 @@ let kept = new Writer(1024);
 export type CommonMessage = Exclude<
   Message,
   | ServerMessage
-  | { kind: "outside" | "objection" }
+  | { kind: "outside" | "objection" | "standings" }
   | {
       kind: "limit" | "heartbeat" | "links" | "list" | "state" | "check" | "checksums" | "sketch" | "members" | "known";
     }

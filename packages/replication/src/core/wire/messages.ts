@@ -45,6 +45,7 @@
  * |      |           | optionally uint m, m * the body of `vector`: deletions that count with them                 |
  * | 37   | outside   | byte (`APPROACHES`): the sender has deleted groups before it joined (`outside-deletions.ts`) |
  * | 38   | objection | byte overruled, group, vector: this content stays; if overruled, this later epoch counts    |
+ * | 39   | standings | byte reply, byte transient, uint n, n * (string peer, uint serial, byte state, byte ephemeral, strings processes) |
  *
  * Between members with the feature `sparse-relay`, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
  *
@@ -293,6 +294,28 @@ export interface Known {
   readonly processes?: readonly string[];
 }
 
+/** `lost`: an ephemeral member has been silent for long. At equal serials, the later state wins. */
+export const STANDING_STATES = ["active", "lost", "left"] as const;
+
+/** What the cluster knows of a member that is ephemeral or has left; see `member/standings.ts`. */
+export interface Standing {
+  readonly peer: PeerId;
+  readonly serial: number;
+  readonly state: (typeof STANDING_STATES)[number];
+  readonly isEphemeral: boolean;
+  /** Its ended processes, all of whose events it has handed over. */
+  readonly processes: readonly string[];
+}
+
+export interface StandingsMessage {
+  readonly kind: "standings";
+  /** The sender has stored that the receiver has left. */
+  readonly isReply: boolean;
+  /** The sender is ephemeral or leaving. */
+  readonly isTransient: boolean;
+  readonly standings: readonly Standing[];
+}
+
 /** A question at which point of a group's history the receiver is, or the answer: its frontier. */
 export interface PointMessage {
   readonly kind: "point";
@@ -430,6 +453,7 @@ export type Message =
   | Known
   | Outside
   | Objection
+  | StandingsMessage
   | PointMessage
   | Sketch
   | More

@@ -70,6 +70,7 @@ export function subjectsOf(message: Uint8Array): Subjects {
     case "presence":
     case "links":
     case "members":
+    case "standings":
     case "recheck":
       return { rank: "control", names: [] };
     case "want":

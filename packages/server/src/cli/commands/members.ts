@@ -43,9 +43,16 @@ function listCommand(parent: Command, { streams }: CliContext): void {
   });
 }
 
-function rowOf({ name, state, since, behindGroups, version, peer }: Member): string[] {
+function rowOf({ name, state, since, behindGroups, version, peer, ephemeral }: Member): string[] {
   const behind = behindGroups === null ? "-" : counted(behindGroups, "group");
-  return [name || "-", state, since.replace(/\.\d+/, ""), behind, version ?? "-", peer];
+  return [
+    name || "-",
+    ephemeral ? `${state} (ephemeral)` : state,
+    since.replace(/\.\d+/, ""),
+    behind,
+    version ?? "-",
+    peer,
+  ];
 }
 
 function addCommand(parent: Command, { streams }: CliContext): void {

@@ -17,6 +17,7 @@ import { type CliContext, type ClientOptions, aboutGroup, connect, groupId, with
 import { CliError, EXIT } from "../failure.ts";
 import { counted, figure, formatBytes, tally } from "../../amounts.ts";
 import { table } from "../output.ts";
+import { leaveCommand } from "./leave.ts";
 import { membersMissing } from "./members.ts";
 import { withProgress } from "../progress.ts";
 import { jsonLine, printable } from "../../printable.ts";
@@ -34,6 +35,7 @@ export function nodeCommands(program: Command, context: CliContext): void {
   disconnectCommand(program, context);
   snapshotCommand(program, context);
   drainCommand(program, context);
+  leaveCommand(program, context);
   recoverCommand(program, context);
   verifyCommand(program, context);
   collectCommand(program, context);

@@ -151,6 +151,7 @@ export async function daemonOptions(settings: Settings): Promise<DaemonOptions> 
     interest: interestOf(settings),
     collectClientRows: settings.collectClientRows,
     soleMember: settings.soleMember,
+    ephemeral: settings.ephemeral,
     durability: settings.durability,
     snapshotIntervalMs: snapshotInterval === false ? false : snapshotInterval * 1000,
     syncIntervalMs: settings.syncInterval * 1000,

@@ -104,7 +104,10 @@ function compile(registry: TypeRegistry, root: AnyCrdtType, operation: Operation
     throw new ServerError("UNKNOWN_OPERATION", detail);
   }
   const args = (operation.args ?? []).map((argument) => fromJson(argument));
-  return (mutator) => toJson(call(descend(mutator, steps), op, args));
+  return (mutator) => {
+    const result = call(descend(mutator, steps), op, args);
+    return toJson(result instanceof Map ? Object.fromEntries(result) : result);
+  };
 }
 
 function listIndex(key: Step["key"]): number {

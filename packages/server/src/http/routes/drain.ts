@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
 import { ReplicationError } from "@coppice/replication";
-import { NodeInternals } from "@coppice/replication/internal";
+import { NodeInternals, STALLED_MS } from "@coppice/replication/internal";
 import { abortable, onAbort } from "@coppice/storage/basics";
 import type { FastifyInstance } from "fastify";
 import { displayName, isMissing } from "../../members/member.ts";
@@ -10,9 +10,7 @@ import { type Work, answerWork } from "../server/progress-stream.ts";
 import type { Readiness } from "../server/readiness.ts";
 import { exactObject, partialObject } from "../server/schemas.ts";
 
-/** Without a timeout, a drain goes on until it has made no progress for so long. */
-const STALLED_MS = 30_000;
-const TIMER_MS_MAX = 2 ** 31 - 1;
+export const TIMER_MS_MAX: number = 2 ** 31 - 1;
 
 interface DrainRequest {
   readonly timeoutMs?: number;
@@ -76,7 +74,12 @@ export function drainRoutes(app: FastifyInstance, context: RouteContext, readine
 function trackWrites(app: FastifyInstance): ReadonlySet<ServerResponse> {
   const writes = new Set<ServerResponse>();
   app.addHook("onRequest", (request, { raw }, done) => {
-    if (request.method !== "GET" && request.method !== "HEAD" && request.routeOptions.url !== "/v1/drain") {
+    if (
+      request.method !== "GET" &&
+      request.method !== "HEAD" &&
+      request.routeOptions.url !== "/v1/drain" &&
+      request.routeOptions.url !== "/v1/leave"
+    ) {
       writes.add(raw);
       raw.once("close", () => writes.delete(raw));
     }
@@ -130,13 +133,11 @@ function draining(
   };
 }
 
-function missingMembers({ members, node }: RouteContext, internals: NodeInternals): readonly string[] {
+function missingMembers({ members }: RouteContext, internals: NodeInternals): readonly string[] {
   const linked = new Set(internals.links().map(({ id }) => id));
   // The list may not have noticed yet that the last link has ended.
   const listed = members?.list().filter((member) => (linked.size === 0 ? member.state !== "self" : isMissing(member)));
-  if (listed !== undefined) return listed.map(displayName);
-  const known = [internals.knownMembers(), ...internals.rosters.values()].flat();
-  return known.filter((id) => id !== node.id && !linked.has(id));
+  return listed?.filter(({ ephemeral }) => !ephemeral).map(displayName) ?? internals.absentMembers();
 }
 
 function notDrained(obstacle: string = "the storage has not synced"): ReplicationError {

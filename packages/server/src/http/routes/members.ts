@@ -13,7 +13,7 @@ const DIAL_MS = 5000;
 
 const name = { type: "string", minLength: 1, maxLength: NAME_LENGTH_MAX } as const;
 
-const memberSchema = exactObject({
+const lastingSchema = exactObject({
   peer: { type: "string" },
   name: { type: "string", description: "Empty if it has no name" },
   state: { type: "string", enum: MEMBER_STATES, description: "`indirect`: reached through other members" },
@@ -26,6 +26,14 @@ const memberSchema = exactObject({
   clockOffsetMs: { type: ["number", "null"], description: "Its clock minus this node's" },
   takesIntroductions: { type: ["boolean", "null"], description: "Whether it admits peers that were added elsewhere" },
 });
+
+const memberSchema = {
+  ...lastingSchema,
+  properties: {
+    ...lastingSchema.properties,
+    ephemeral: { type: "boolean", description: "Present if it is ephemeral" },
+  },
+};
 
 const membersSchema = exactObject({
   members: { type: "array", items: memberSchema },

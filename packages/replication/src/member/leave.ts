@@ -1,0 +1,158 @@
+// A member leaves its cluster: it drains, and then has its peers store that it is gone.
+import { actorNode } from "@coppice/crdt";
+import { abortable, checkAborted, onAbort } from "@coppice/storage/basics";
+import type { GroupView } from "../core/directory/group.ts";
+import { nodeDigits } from "../core/node-name.ts";
+import { ReplicationError } from "../error.ts";
+import type { Driver } from "../node/driver.ts";
+import { invalid } from "../option-checks.ts";
+import { clientsOf } from "../serving/protocol.ts";
+import type { PeerId } from "../transport.ts";
+import { pause } from "../waiting.ts";
+import { type DrainOptions, type DrainResult, STALLED_MS, drain } from "./drain.ts";
+import type { NodeServices } from "./node-services.ts";
+import type { Standings } from "./standings.ts";
+
+const LOOK_MS = 10;
+/** How long the peers get to store that this node has left. */
+const CONFIRM_MS = 10_000;
+
+/** Options of `Node.leave`. */
+export interface LeaveOptions {
+  /** The longest wait for the drain, in milliseconds. By default it goes on until it has made no progress for 30 seconds. */
+  readonly timeoutMs?: number | undefined;
+  /** Aborts the drain. The node then stays a member, and the call rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The result of `Node.leave`. */
+export interface LeaveReport {
+  /** How many peers have confirmed all groups of their domains. */
+  readonly peers: number;
+  /** The connected members whose version cannot retire a member. Call `forgetMember` on them. */
+  readonly outdated: readonly PeerId[];
+}
+
+export interface LeaveContext extends LeaveOptions, Partial<Pick<DrainOptions, "onProgress" | "needs">> {}
+
+/** Rejects as `Node.leave` does. The caller closes the node if `Standings.hasLeft` is true afterwards. */
+export async function leave(services: NodeServices, context: LeaveContext): Promise<LeaveReport> {
+  const { standings } = services;
+  if (standings === undefined) throw invalid("only a member can leave; close a client, a tab or a server of a fleet");
+  if (services.leaving !== undefined) throw invalid("this node is already leaving; wait for that call");
+  checkAborted(context.signal);
+  return await (services.leaving = attempt(services, standings, context));
+}
+
+async function attempt(services: NodeServices, standings: Standings, context: LeaveContext): Promise<LeaveReport> {
+  standings.setLeaving(true);
+  try {
+    const peers = await handOver(services, context);
+    return { peers, outdated: await retire(services.role.driver, standings) };
+  } finally {
+    if (!standings.hasLeft) {
+      services.leaving = undefined;
+      services.members.isRetiring = false;
+      standings.setLeaving(false);
+    }
+  }
+}
+
+/** The members that this node expects and has no link to. */
+export function absentMembers({ role: { driver }, members, standings }: NodeServices): PeerId[] {
+  const isExcused = (id: PeerId): boolean => standings?.isEphemeral(id) === true || standings?.isGone(id) === true;
+  const all = [...members.collection.known.ids, ...[...driver.options.rosters.values()].flat()];
+  return all.filter((id) => id !== driver.id && !driver.core.peers.has(id) && !isExcused(id));
+}
+
+/** Tests for the groups that an ephemeral member must deliver. No member relies on it for events that other members wrote. */
+export function mayHoldOwnWrites({ members, standings }: NodeServices): (group: GroupView) => boolean {
+  const others = new Set([...members.collection.known.ids, ...(standings?.former() ?? [])].map(nodeDigits));
+  return ({ epoch, hasJournalTail, vector }) =>
+    epoch > 1 || hasJournalTail || [...vector].some(([actor]) => !others.has(actorNode(actor)));
+}
+
+async function handOver(services: NodeServices, { timeoutMs, ...context }: LeaveContext): Promise<number> {
+  const { driver } = services.role;
+  const controller = new AbortController();
+  const { signal } = controller;
+  let obstacle: string | undefined;
+  let confirmed = 0;
+  const startTimer = (): (() => void) =>
+    driver.startTimer(timeoutMs ?? STALLED_MS, () => controller.abort(notLeft("TIMEOUT", obstacle)));
+  let stopTimer = startTimer();
+  const stopListening = onAbort(context.signal, () => controller.abort(context.signal?.reason));
+  try {
+    const { peers, unreplicated } = await drainAll(services, {
+      ...context,
+      signal,
+      // A short job may end before its first dial has succeeded.
+      missing: () => [
+        ...absentMembers(services),
+        ...(driver.options.transport?.approach === "dials" ? ["that this node dials"] : []),
+      ],
+      onProgress(progress) {
+        if (timeoutMs === undefined && progress.done > confirmed) {
+          stopTimer();
+          stopTimer = startTimer();
+        }
+        confirmed = Math.max(confirmed, progress.done);
+        obstacle = progress.obstacle;
+        context.onProgress?.(progress);
+      },
+    });
+    const [absent] = absentMembers(services);
+    if (peers === 0 && absent !== undefined && driver.options.ephemeral !== true)
+      throw notLeft("NO_MEMBERSHIP", `no member is connected that could pass that on to ${absent}`);
+    if (unreplicated.length === 0) return peers;
+    throw notLeft("NO_MEMBERSHIP", `no member that stays replicates the domains ${JSON.stringify(unreplicated)}`);
+  } finally {
+    stopTimer();
+    stopListening();
+  }
+}
+
+/** A drain that ends the writes before its last round, and so covers all. */
+async function drainAll(
+  { role: { driver }, members }: NodeServices,
+  options: Omit<DrainOptions, "writesEnded">,
+): Promise<DrainResult> {
+  const clients = clientsOf(driver.core);
+  let covered = 0;
+  const writesEnded = async (isLast: boolean): Promise<void> => {
+    members.isRetiring ||= isLast;
+    // They send their unconfirmed writes to their next server.
+    if (isLast) for (const id of clients?.linked.keys() ?? []) clients?.drop(id);
+    await abortable(driver.settled(), options.signal);
+    covered = members.applied.local;
+  };
+  for (;;) {
+    const result = await drain(driver, members, { ...options, writesEnded });
+    // A direct edit of a document cannot be refused.
+    await abortable(driver.settled(), options.signal);
+    if (members.applied.local === covered) return result;
+  }
+}
+
+/** Returns the outdated peers. One confirmation by a member that stays is enough, because that member passes it on. */
+async function retire(driver: Driver, standings: Standings): Promise<PeerId[]> {
+  const staying = [...driver.core.peers.values()].filter(({ isTransient }) => !isTransient);
+  const able = staying.filter(({ features }) => features.has("standings")).map(({ id }) => id);
+  const isAwaited = (id: PeerId): boolean => driver.core.peers.has(id) && !standings.confirmed.has(id);
+  const isUnknown = (): boolean => able.length > 0 && !able.some((id) => standings.confirmed.has(id));
+  standings.retire();
+  driver.core.flush();
+  for (let waited = 0; waited < CONFIRM_MS && (isUnknown() || able.some(isAwaited)); waited += LOOK_MS)
+    await pause(driver, LOOK_MS, undefined);
+  // The others lose an ephemeral member by themselves.
+  if (isUnknown() && !standings.isEphemeral(driver.id)) {
+    const message = `the peers have all data and this node stops, but none has confirmed that it left; remove ${driver.id} on the other members`;
+    throw new ReplicationError("TIMEOUT", message);
+  }
+  return staying.map(({ id }) => id).filter((id) => !able.includes(id));
+}
+
+function notLeft(code: "TIMEOUT" | "NO_MEMBERSHIP", obstacle = "the storage has not finished its writes"): Error {
+  const remedy = "keep its data, connect it to a member that replicates all its domains, and try again";
+  return new ReplicationError(code, `this node has not left: ${obstacle}; ${remedy}`);
+}
