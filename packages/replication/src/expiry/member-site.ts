@@ -90,7 +90,7 @@ export class MemberSite implements Site {
   }
 
   async catchUp(group: GroupView): Promise<string | undefined> {
-    const { core } = this.#driver;
+    const { core, options } = this.#driver;
     let read: ReadHandle | undefined;
     const begin = (done: () => void): (() => void) => {
       read = core.readFrom(group, { replicas: 0, among: undefined, due: [] }, done);
@@ -100,11 +100,11 @@ export class MemberSite implements Site {
     // A refresh of such a key replaces its whole value. In other maps, a removal would take the parts that the refresh has left alone.
     if (group.typeName === "lwwmap") return undefined;
     if (read?.answered().some((id) => read?.awaited.has(id))) return "this member is still fetching the group";
-    const absent = [...this.#known.ids].filter((id) => !core.peers.has(id) || read?.awaited.has(id));
-    const { size } = this.#known.ids;
-    // One of two members may act alone, but not before the other has had time to link.
-    const needed = Math.min(PEERS_ENOUGH, (this.#clock.hasGap ? Math.ceil : Math.floor)(size / 2));
-    if (size - absent.length >= needed) return undefined;
+    const lasting = [...this.#known.ids].filter((id) => this.#known.standings.get(id)?.isEphemeral !== true);
+    const absent = lasting.filter((id) => !core.peers.has(id) || read?.awaited.has(id));
+    // One of two lasting members may act alone, but not before the other has had time to link.
+    const round = this.#clock.hasGap || options.ephemeral === true ? Math.ceil : Math.floor;
+    if (lasting.length - absent.length >= Math.min(PEERS_ENOUGH, round(lasting.length / 2))) return undefined;
     return `this member does not reach ${absent.slice(0, 10).join(", ")}; if a member is gone for good, remove it`;
   }
 }

@@ -17,6 +17,7 @@ export const SECRETS: readonly string[] = [
   "pins",
   "rings",
   "shares",
+  "standings",
   ...USAGE_SECRETS,
 ];
 
