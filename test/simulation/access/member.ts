@@ -278,7 +278,7 @@ export class Member {
     const [onPresence, onBroadcast] = [presence.onPresence.bind(presence), broadcasts.onBroadcast.bind(broadcasts)];
     presence.onPresence = (from, said) => {
       this.#checkSaid(from.id, said, said.state);
-      onPresence(from, said);
+      return onPresence(from, said);
     };
     broadcasts.onBroadcast = (from, said) => {
       this.#checkSaid(from.id, said, said.message);

@@ -1,5 +1,7 @@
 import { lwwMap } from "@coppice/crdt";
 import { afterEach, expect, test, vi } from "vitest";
+import { servicesOf } from "../member/node.ts";
+import { clientsOf } from "../serving/protocol.ts";
 import { Application } from "./clients.test-support.ts";
 
 const NO_RETRIES = { heartbeatMs: 3_600_000, syncIntervalMs: 3_600_000 };
@@ -79,8 +81,22 @@ test("a write does not wait, and takes along what does", async () => {
   expect(room.framesToBob()).toBe(1);
 });
 
-test("repeats of presence share a frame, and a change does not wait for them", async () => {
+test("a cursor shares the frame of the write that it follows", async () => {
+  await using room = await meet(2);
+  await room.ann.mutate((map) => map.set("k", 0));
+  await pass(100);
+  const before = room.framesToBob();
+  void room.ann.mutate((map) => map.set("k", 1));
+  room.ann.presence.set(1);
+  room.ann.broadcast(Uint8Array.of(1));
+  for (let step = 0; step < 4; step++) await pass(1);
+  expect([room.heard, room.bob.value(), room.framesToBob() - before]).toEqual([[1], { k: 1 }, 1]);
+});
+
+test("without leases, repeats of presence share a frame, and a change does not wait for them", async () => {
   await using room = await meet(9);
+  for (const client of clientsOf(servicesOf(room.server).role.driver.core)?.linked.values() ?? [])
+    client.agree(new Set());
   const set = async (state: string): Promise<number> => {
     room.ann.presence.set(state);
     await pass(0);

@@ -22,6 +22,8 @@ export interface HiddenPresence {
    * needs a watcher, through which the arrival of a state costs no look at the others. A closed handle has no states.
    */
   changes(): Map<PeerId, Uint8Array | undefined>;
+  /** The broadcasts of `fn` only repeat what is in presence, so a server may keep them until its next heartbeat. */
+  routinely(fn: () => void): void;
   watch(fn: () => void): () => void;
 }
 
@@ -70,6 +72,14 @@ export function hiddenPresence(replica: Replica<unknown, unknown>): HiddenPresen
         changes.set(origin, plain?.[0] === MARK ? plain.subarray(1) : undefined);
       }
       return changes;
+    },
+    routinely(fn) {
+      host.isRoutine = true;
+      try {
+        fn();
+      } finally {
+        host.isRoutine = false;
+      }
     },
     watch: (fn) =>
       presence.watch((only) => {

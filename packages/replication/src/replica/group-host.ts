@@ -151,10 +151,13 @@ export class GroupHost {
     };
   }
 
-  broadcast(message: Uint8Array): boolean {
+  /** See `HiddenPresence.routinely`. */
+  declare isRoutine?: boolean;
+
+  broadcast(message: Uint8Array, isRoutine: boolean | undefined = this.isRoutine): boolean {
     this.engine();
     this.#core.levels.check(this.#group, "write");
-    return this.#core.broadcasts.send(this.#group, message);
+    return this.#core.broadcasts.send(this.#group, message, isRoutine);
   }
 
   watchBroadcasts(fn: (message: Uint8Array, origin: PeerId) => void): () => void {

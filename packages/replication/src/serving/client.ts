@@ -109,6 +109,7 @@ export class Client extends Peer {
   /** When the link ends unless a credential counts by then, and what else is due when; in steady milliseconds. */
   endsAt: number = Number.POSITIVE_INFINITY;
   heartbeatAt = 0;
+  refreshedAt = 0;
   recheckAt = 0;
   #waiting: WaitingMessage[] = [];
   #waitingBytes = 0;
@@ -123,6 +124,7 @@ export class Client extends Peer {
     const { limits } = environment;
     const own = { ...limits, queueBytesMax: limits.clientQueueBytesMax, messageBytesMax: limits.clientMessageBytesMax };
     super(link, own, new PeerMeter(EPHEMERAL_RATES));
+    this.isClientLink = true;
     this.sentBytesMax = limits.messageBytesMax;
     this.fragmentBytes = FRAGMENT_BYTES;
     this.shortBacklogBytes = SHORT_BACKLOG_PART * limits.queueBytesMax;

@@ -2,6 +2,7 @@
 import { decodeGroupKey, domainOf, hashText } from "@coppice/storage";
 import { allows } from "../core/levels.ts";
 import type { CoreEnvironment } from "../core/peers/core-environment.ts";
+import { ORIGINS_MAX } from "../core/peers/presence-room.ts";
 import type { PresenceTable } from "../core/peers/presence.ts";
 import type { Rosters } from "../core/sync/closed-membership.ts";
 import { SERVER_HELLO } from "../core/sync/peer-protocol.ts";
@@ -225,11 +226,10 @@ export class ClientLevels {
   /** Includes the nodes that have left: the client may still have their states from an earlier visit. */
   #tellPresence(client: Client, key: string): void {
     const { own, received } = this.#environment.presence;
-    const group = own.size > 0 ? this.#core.groups.get(key) : undefined;
-    for (const [origin, { clock, state }] of [
-      ...(received.get(key)?.entries ?? []),
-      ...((group && own.get(group)) ?? []),
-    ])
+    // After a wave of visitors, the marks must not fill the queue ahead of the states.
+    const all = [...(received.get(key)?.entries ?? []), ...(own.get(key)?.states ?? [])];
+    const told = all.filter(([, { state }], index) => state.length > 0 || index >= all.length - 2 * ORIGINS_MAX);
+    for (const [origin, { clock, state }] of told)
       if (!client.isOriginOf(origin))
         client.postIfRoom(encodeAnyMessage({ kind: "presence", key, origin, clock, state }));
   }

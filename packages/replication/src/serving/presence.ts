@@ -43,7 +43,9 @@ export class ClientPresence {
     }
     if (message.state.length === 0) origins.delete(origin);
     else client.present.set(message.key, origins.add(origin));
-    this.#parts.presence.onPresence(client, { ...message, origin, clock });
+    // A client that is notified of a drop repeats its states.
+    if (!this.#parts.presence.onPresence(client, { ...message, origin, clock }) && client.isLeased)
+      client.dropped ||= 1;
   }
 
   /** Removes a client from a group at once: it has lost its link or its right. */
@@ -51,8 +53,16 @@ export class ClientPresence {
     const origins = client.present.get(key) ?? [];
     client.present.delete(key);
     for (const origin of origins) {
+      // It has expired, or the client has moved to another server.
+      if (client.isLeased && this.#parts.presence.received.get(key)?.entries.get(origin)?.lessee !== client) continue;
       this.#parts.presence.accept(client, { kind: "presence", key, origin, clock: this.#nextClock(), state: GONE });
     }
+  }
+
+  /** The clock of a repeat on a client's behalf. The step is small, so that the client's next server overrules it. */
+  clockAfter(clock: number): number {
+    this.#clock = Math.max(this.#clock, clock + 1);
+    return clock + 1;
   }
 
   #nextClock(): number {

@@ -20,6 +20,7 @@ import { ClientGate } from "./gate.ts";
 import { Gathering, type Later } from "./gathering.ts";
 import { ClientLevels, type ClientLookups } from "./levels.ts";
 import { Pacing } from "./pacing.ts";
+import { PresenceLeases } from "./presence-leases.ts";
 import { ClientPresence } from "./presence.ts";
 import { ClientWrites } from "./writes.ts";
 import { Client, type ClientEnvironment } from "./client.ts";
@@ -77,6 +78,7 @@ export class ClientProtocol implements Serving {
   readonly #pacing: Pacing;
   readonly #levels: ClientLevels;
   readonly #presence: ClientPresence;
+  readonly #leases: PresenceLeases;
   declare private readonly gathering: Gathering | undefined;
   readonly #clients = new Map<PeerId, Client>();
   /** Those of which no credential was accepted yet, the oldest first. */
@@ -123,14 +125,11 @@ export class ClientProtocol implements Serving {
       identify: (...question) => effects.identify(...question),
       decide: effects.decide,
       answered: (client, keys) => this.#answered(client, keys),
-      queued: (client, waitMs) => {
-        // What has gathered must not take the room of other messages.
-        if (waitMs && this.gathering && client.hasRoom) this.gathering.hold(client, waitMs);
-        else this.#due.add(client);
-      },
+      queued: (client, waitMs) => this.#queued(client, waitMs),
       defers: (client, key) => this.#defers(client, key),
     };
     const clientPresence = (this.#presence = new ClientPresence(core, environment, effects.guard));
+    this.#leases = new PresenceLeases(core, environment.presence, clientPresence);
     const holds = (key: string, isEnding?: boolean): boolean =>
       effects.lookups?.isUnavailable(key, isEnding) !== true &&
       core.selection.replicates(key) &&
@@ -158,6 +157,12 @@ export class ClientProtocol implements Serving {
       holds,
       ready: (client) => void this.#ready.add(client),
     });
+  }
+
+  /** What has gathered must not take the room of other messages. An endless wait ends with the next heartbeat. */
+  #queued(client: Client, waitMs: number | undefined): void {
+    if (!waitMs || !this.gathering || !client.hasRoom) this.#due.add(client);
+    else if (waitMs < Infinity) this.gathering.hold(client, waitMs);
   }
 
   get #features(): readonly Feature[] {
@@ -207,6 +212,7 @@ export class ClientProtocol implements Serving {
     this.#clients.delete(client.id);
     for (const set of [this.#unidentified, this.#paused, this.#deferred]) set.delete(client);
     this.gathering?.forget(client);
+    this.#leases.forget(client);
     this.#levels.former.keep(client.id, client.selections);
     this.#environment.responder.transfers.left(client);
     this.#core.peers.selectors?.deselect(client);
@@ -256,6 +262,7 @@ export class ClientProtocol implements Serving {
   /** Call several times a second: the rate limits may admit held messages again. */
   pace(): void {
     for (const client of [...this.#pacing.clients, ...this.#deferred]) this.#ready.add(client);
+    this.#leases.pace();
     this.#deferred.clear();
   }
 
@@ -419,6 +426,7 @@ export class ClientProtocol implements Serving {
   /** Call at every heartbeat. */
   tick(): void {
     const now = this.#core.now();
+    this.#leases.tick(this.#clients.values(), now);
     for (const client of this.#clients.values()) {
       this.#checkExpiry(client);
       if (now >= client.endsAt && !client.login.isRepeating) this.drop(client.id);
@@ -426,12 +434,25 @@ export class ClientProtocol implements Serving {
     }
   }
 
+  #beat(client: Client, now: number): void {
+    const share = client.heartbeatAt === 0 ? this.#environment.random() : 1;
+    client.heartbeatAt = now + share * HEARTBEAT_EVERY * this.#environment.heartbeatMs;
+    this.#levels.heartbeat(client);
+    this.#leases.review(client, now, true);
+  }
+
+  /** In the second half of its interval, a heartbeat joins a packet that leaves anyway. */
+  #beatEarly(client: Client): void {
+    const now = this.#core.now();
+    if (client.heartbeatAt === 0 || client.heartbeatAt - now > (HEARTBEAT_EVERY * this.#environment.heartbeatMs) / 2)
+      return;
+    this.#beat(client, now);
+    this.#due.delete(client);
+  }
+
   #tickClient(client: Client, now: number): void {
-    if (now >= client.heartbeatAt) {
-      const share = client.heartbeatAt === 0 ? this.#environment.random() : 1;
-      client.heartbeatAt = now + share * HEARTBEAT_EVERY * this.#environment.heartbeatMs;
-      this.#levels.heartbeat(client);
-    }
+    if (now >= client.heartbeatAt) this.#beat(client, now);
+    else this.#leases.review(client, now, false);
     if (client.user === undefined) return;
     if (now >= client.recheckAt) {
       client.recheckAt = now + this.#effects.recheckIntervalMs;
@@ -460,6 +481,7 @@ export class ClientProtocol implements Serving {
       if (this.#clientOf(client.link) !== client) continue;
       this.#checkExpiry(client);
       this.gathering?.forget(client);
+      if (client.isLeased && client.present.size > 0 && !client.queue.isEmpty) this.#beatEarly(client);
       for (const rights of client.login.rights) rights.ask();
       for (const frame of client.bypass?.takeFrames() ?? []) this.#effects.send(client.link, frame);
       if (this.#effects.lookups?.holdsOutput(client) === true) continue;

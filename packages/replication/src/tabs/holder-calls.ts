@@ -144,8 +144,8 @@ export class HolderCalls {
     this.#of(key).setPresence(user, state);
   }
 
-  broadcast(_: AbortSignal, key: string, message: Uint8Array, origin: string): void {
-    if (!this.#of(key).host.broadcast(message)) return;
+  broadcast(_: AbortSignal, key: string, message: Uint8Array, origin: string, isRoutine?: boolean): void {
+    if (!this.#of(key).host.broadcast(message, isRoutine)) return;
     for (const other of this.#environment.all())
       if (other !== this) other.subscriptions.get(key)?.broadcasts.push([message, origin]);
   }

@@ -58,7 +58,7 @@ export class TabHost extends GroupHost {
   override broadcast(message: Uint8Array): boolean {
     // Without peers this only checks the level and the rate.
     if (!super.broadcast(message)) return false;
-    this.#driver.link.post("broadcast", [this.#key, message.slice(), this.#copy.origin]);
+    this.#driver.link.post("broadcast", [this.#key, message.slice(), this.#copy.origin, this.isRoutine]);
     return true;
   }
 

@@ -74,7 +74,7 @@ export class Awareness implements Disposable {
     const timer = setInterval(() => {
       const of = target.deref();
       if (of === undefined) return clearInterval(timer);
-      if (++of.#silentChecks >= SILENT_CHECKS_MAX) of.#renew();
+      if (++of.#silentChecks >= SILENT_CHECKS_MAX) of.#renew(true);
       of.#show(
         of.#others.expire(performance.now(), (client) => of.#channel?.has(client) === true),
         "remote",
@@ -207,16 +207,16 @@ export class Awareness implements Disposable {
     this.#channel?.greet();
   }
 
-  #renew(): void {
+  #renew(isRoutine = false): void {
     const state = this.getLocalState();
-    if (state !== null) this.setLocalState(state);
+    if (state !== null && !this.#isDestroyed) this.#show([this.#announce(state, isRoutine)], "local", state);
   }
 
-  #announce(state: AwarenessState | null): AwarenessEntry {
+  #announce(state: AwarenessState | null, isRoutine = false): AwarenessEntry {
     const entry = { client: this.clientID, clock: ++lastClock, state: JSON.stringify(state) };
     this.#silentChecks = 0;
     this.#own = state === null ? [] : [entry];
-    this.#channel?.tell([entry]);
+    this.#channel?.tell([entry], isRoutine);
     return entry;
   }
 

@@ -356,7 +356,7 @@ export class ServerLink implements CoreRole {
 
   linkUp(server: Peer): void {
     this.#server = server;
-    server.knowsSelections = true;
+    server.knowsSelections = server.isClientLink = true;
     server.sentBytesMax = this.messageBytesMax;
     this.#users = this.#linkUser = undefined;
     this.writes.uploads.linkUp();
@@ -421,6 +421,8 @@ export class ServerLink implements CoreRole {
       case "access":
       case "levels":
         this.#heard++;
+        // The server drops presence while a group is not writable.
+        server.hasMissed = true;
         this.#greeting.release(server);
         if (message.kind === "access") this.#onAccess(server, message);
         else this.#onLevels(server, message);
@@ -435,6 +437,7 @@ export class ServerLink implements CoreRole {
         // One that is no reply says that the server has dropped something.
         if (message.isReply) this.#onCompared(server);
         else {
+          server.hasMissed = true;
           this.#check = undefined;
           this.#compareSoon();
         }
@@ -728,6 +731,7 @@ export class ServerLink implements CoreRole {
     if (server !== undefined) this.writes.uploads.flush(server);
     this.outbox.flush();
     if (server === undefined) return;
+    if (server.isLeased) this.#environment.presence.renew(server);
     if (this.credentials.status === "accepted" && this.writes.doubts.review(server)) this.#environment.wake();
     for (const key of this.#refilling) {
       const group = this.#core.groups.get(key);

@@ -10,8 +10,9 @@ import { type Topic, relay, topicOf } from "./relay.ts";
 const BYTES_PER_SECOND_MAX = 4 * 1024 * 1024;
 /** How long it is remembered how far an origin was heard. */
 const REMEMBER_MS = 60_000;
-/** Origins remembered in one group; what further ones say is dropped. */
-const ORIGINS_MAX = 256;
+/** Origins remembered in one group, and new ones in a heartbeat interval; what further ones say is dropped. */
+const ORIGINS_MAX = 8192;
+const NEW_ORIGINS_MAX = 256;
 
 export interface BroadcastsEnvironment {
   readonly self: PeerId;
@@ -39,6 +40,7 @@ export class Broadcasts {
   readonly #rate = new Bucket(BYTES_PER_SECOND_MAX / 1000, BYTES_PER_SECOND_MAX);
   /** How far each origin was heard, by the group's key. */
   readonly #heard = new Map<string, Map<PeerId, Heard>>();
+  readonly #newOrigins = new Map<string, number>();
   #clock = 0;
 
   constructor(core: CoreEnvironment, environment: BroadcastsEnvironment) {
@@ -47,7 +49,7 @@ export class Broadcasts {
   }
 
   /** Sends a message to the group. Returns false, and sends nothing, when this node exceeds its limit. */
-  send(group: Group, message: Uint8Array): boolean {
+  send(group: Group, message: Uint8Array, isRoutine?: boolean): boolean {
     const { counts } = this.#core;
     const now = this.#core.now();
     if (!this.#rate.take(message.length + MESSAGE_OVERHEAD_BYTES, now)) {
@@ -57,7 +59,14 @@ export class Broadcasts {
     counts.broadcastsSent++;
     this.#clock = Math.max(this.#clock + 1, now);
     const { key } = group;
-    this.#tell(group, { kind: "broadcast", key, origin: this.#environment.self, clock: this.#clock, message });
+    this.#tell(group, {
+      kind: "broadcast",
+      key,
+      origin: this.#environment.self,
+      clock: this.#clock,
+      message,
+      delay: isRoutine ? "routine" : undefined,
+    });
     this.#environment.wake();
     return true;
   }
@@ -83,6 +92,7 @@ export class Broadcasts {
   /** Forgets origins that have not been heard for long. */
   tick(): void {
     const now = this.#core.now();
+    this.#newOrigins.clear();
     for (const [key, origins] of this.#heard) {
       for (const [origin, { expiresAt }] of origins) if (expiresAt <= now) origins.delete(origin);
       if (origins.size === 0) this.#heard.delete(key);
@@ -91,7 +101,10 @@ export class Broadcasts {
 
   #isRoomFor({ key, origin }: Broadcast): boolean {
     const origins = this.#heard.get(key);
-    return origins === undefined || origins.size < ORIGINS_MAX || origins.has(origin);
+    if (origins?.has(origin) === true) return true;
+    const count = (this.#newOrigins.get(key) ?? 0) + 1;
+    this.#newOrigins.set(key, count);
+    return count <= NEW_ORIGINS_MAX && (origins?.size ?? 0) < ORIGINS_MAX;
   }
 
   /** Whether the message is new here. */

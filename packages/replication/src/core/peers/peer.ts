@@ -80,6 +80,11 @@ export class Peer {
   knowsSelections = false;
   /** Of a member that is ephemeral or leaving. It does not count as a replica. */
   declare isTransient: boolean | undefined;
+  /** Whether the link joins a client and its server, and whether both also have the feature `leases`. */
+  isClientLink = false;
+  isLeased = false;
+  /** Whether the queue has dropped a message that may have been presence. */
+  hasMissed = false;
   /** Of a server that has accepted no credential yet: whether a message is kept for later; see `Greeting`. */
   declare holdsBack: ((message: Uint8Array, key: string | undefined) => boolean) | undefined;
   /** What it has asked for; see `responsesOf`. */
@@ -148,6 +153,7 @@ export class Peer {
   /** Both sides have announced these features. */
   agree(features: ReadonlySet<Feature>): void {
     this.features = features;
+    this.isLeased = this.isClientLink && features.has("leases");
     this.queue.overtakes = features.has("resume");
     // A message keeps the size of its fragments once it is queued.
     if (features.has("resume") && this.queue.bytes <= this.fragmentBytes)
@@ -248,6 +254,7 @@ export class Peer {
   discardQueue(): boolean {
     const hadAny = !this.queue.isEmpty;
     this.queue.clear();
+    this.hasMissed ||= hadAny;
     this.#resetLimits();
     return hadAny;
   }
@@ -260,9 +267,10 @@ export class Peer {
 
   /** Queues a message that need not arrive; false when there is no room. For a client it may wait `waitMs` for others. */
   postIfRoom(message: Uint8Array, waitMs?: number): boolean {
-    if (this.#queueBytes - this.#oversizedBytes + message.length > this.#queueBytesMax) return false;
-    this.post(message, undefined, waitMs);
-    return true;
+    const hasRoom = this.#queueBytes - this.#oversizedBytes + message.length <= this.#queueBytesMax;
+    if (hasRoom) this.post(message, undefined, waitMs);
+    else this.hasMissed = true;
+    return hasRoom;
   }
 
   /**

@@ -14,6 +14,8 @@ const WAIT_MS_MAX = 100;
 /** A repeated state is due only before it expires, 10 seconds later. Fewer peers than these repeat too seldom to gain. */
 const REPEAT_WAIT_MS = 1000;
 const REPEAT_PEERS_MIN = 8;
+/** A cursor leaves its client before the commit of its letter. It waits so long to share the packets of that letter. */
+const WRITE_WAIT_MS = 20;
 
 /** What is needed of a group to pass messages on. */
 export type Topic = Pick<Group, "key" | "domain">;
@@ -39,25 +41,35 @@ export function relay(
   from?: Peer,
   isRepeat?: boolean,
 ): number {
+  const [server] = core.peers.members.values();
+  if (server?.isLeased === true && from === undefined) {
+    const isAhead = core.groups.get(group.key)?.engine?.incarnation.hasUnpublished === true;
+    return Number(
+      !server.postIfRoom(encodeMessage({ ...message, delay: message.delay ?? (isAhead ? "write" : undefined) })),
+    );
+  }
   if (core.peers.relay !== undefined) return core.peers.relay(group, message, from, isRepeat);
   // A client has one peer, so it passes nothing on.
   if (from !== undefined) return 0;
-  return core.peers.of(group).filter((peer) => !peer.postIfRoom(encodeMessage(message))).length;
+  return core.peers.of(group).filter((peer) => !peer.postIfRoom(encodeMessage({ ...message, delay: undefined })))
+    .length;
 }
 
 /** `relay` in a node that can be a member. */
 export function relayAlong(
   core: CoreEnvironment,
   { peers, via }: Route,
-  message: Presence | Broadcast,
+  { delay, ...message }: Presence | Broadcast,
   from?: Peer,
   isRepeat?: boolean,
 ): number {
   const encode = encoderFor(core, via, (named) => encodeMessage({ ...message, via: named }));
   let dropped = 0;
   core.peers.onRelay?.(message, from);
-  const waitMs = waitMsOf(peers.length, isRepeat);
+  const usualMs = Math.max(waitMsOf(peers.length, isRepeat), delay === "write" ? WRITE_WAIT_MS : 0);
   for (const peer of peers) {
+    if (isRepeat === true && peer.isLeased) continue;
+    const waitMs = delay === "routine" && peer.isLeased ? Infinity : usualMs;
     const isOrigin = peer.isOriginOf?.(message.origin) ?? message.origin === peer.id;
     if (!isOrigin && !peer.postIfRoom(encode(peer), waitMs)) dropped++;
   }

@@ -250,7 +250,7 @@ export class PeerProtocol {
           ? this.#environment.reads.onPoint(peer, message)
           : this.#role.extras?.take(peer, message);
       case "presence":
-        return presence.onPresence(peer, message);
+        return void presence.onPresence(peer, message);
       case "broadcast":
         return this.#environment.broadcasts.onBroadcast(peer, message);
       case "fragment": {

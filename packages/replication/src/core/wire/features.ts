@@ -29,6 +29,8 @@ export const FEATURES = [
   "tombstones",
   // The member stores and passes on the message `standings`.
   "standings",
+  // Between a client and its server, presence is repeated rarely, and the server knows `delay`; see `peers/presence.ts`.
+  "leases",
 ] as const;
 
 export type Feature = (typeof FEATURES)[number];

@@ -24,6 +24,7 @@ import {
   type Sums,
   type Vector,
   BROADCAST_BYTES_MAX,
+  DELAYS,
   PRESENCE_BYTES_MAX,
 } from "./messages.ts";
 import { type ServerMessage, readAccess, writeAccess } from "./access-codec.ts";
@@ -202,7 +203,14 @@ function writeTold(writer: Writer, message: Presence | Broadcast, bytes: Uint8Ar
   writer.string(message.origin);
   writer.uint(message.clock);
   writer.bytes(bytes);
-  writeVia(writer, message);
+  if (message.delay === undefined) return writeVia(writer, message);
+  writer.string("");
+  writer.byte(DELAYS.indexOf(message.delay));
+}
+
+function readDelay(reader: Reader, message: Presence | Broadcast): Presence | Broadcast {
+  if (reader.left === 0 || message.via !== "") return message;
+  return { ...message, via: undefined, delay: DELAYS[reader.uintMax(DELAYS.length - 1, "a delay")] };
 }
 
 function writeVia(writer: Writer, { via }: Relayed): void {
@@ -309,7 +317,7 @@ export function readMessage(reader: Reader, kind: string | undefined): Message |
       return readFragment(reader);
     case "presence":
     case "broadcast":
-      return readVia(reader, readTold(reader, kind));
+      return readDelay(reader, readVia(reader, readTold(reader, kind)));
     case "point":
       return {
         kind,

@@ -48,6 +48,7 @@
  * | 39   | standings | byte reply, byte transient, uint n, n * (string peer, uint serial, byte state, byte ephemeral, strings processes) |
  *
  * Between members with the feature `sparse-relay`, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
+ * With the feature `leases`, a client's `presence` and `broadcast` may end with an empty `via` and `byte delay` (`DELAYS`).
  *
  * cell: four uint32, little-endian. group: string type, uint epoch, string key. hash: uint of 32 bits. digest: two uint32,
  * little-endian. What changes least from one group to the next stands first: see `frames.ts`.
@@ -235,7 +236,14 @@ export interface Check {
   readonly hash: string;
 }
 
-export interface Presence extends Relayed {
+/** Why a server may delay a client's message: the write that it belongs to follows, or it only repeats what receivers know. */
+export const DELAYS = ["write", "routine"] as const;
+
+export interface Delayable extends Relayed {
+  readonly delay?: (typeof DELAYS)[number] | undefined;
+}
+
+export interface Presence extends Delayable {
   readonly kind: "presence";
   readonly key: string;
   readonly origin: string;
@@ -244,7 +252,7 @@ export interface Presence extends Relayed {
 }
 
 /** A message of one node to all others of a group, never stored. */
-export interface Broadcast extends Relayed {
+export interface Broadcast extends Delayable {
   readonly kind: "broadcast";
   readonly key: string;
   readonly origin: string;

@@ -83,8 +83,8 @@ export class CursorChannel {
     this.#look();
   }
 
-  /** Sends states. `own()` must reflect them already. */
-  tell(entries: readonly AwarenessEntry[]): void {
+  /** Sends states. `own()` must reflect them already. `isRoutine`: only receivers that ignore presence need them soon. */
+  tell(entries: readonly AwarenessEntry[], isRoutine = false): void {
     if (entries.length === 0 || this.#stops.length === 0) return;
     // An editor is in presence before anybody sees it, or its cursor could outlive its link.
     const comesOrGoes = entries.some(({ client, state }) => this.#listings.has(client) === (state === GONE));
@@ -92,6 +92,11 @@ export class CursorChannel {
     const waitMs = this.#listedAt + LIST_MS - performance.now();
     if (comesOrGoes || waitMs <= 0) this.list();
     else (this.#timer ??= setTimeout(() => this.list(), waitMs)).unref?.();
+    if (isRoutine) this.#presence.routinely(() => this.#broadcast(entries));
+    else this.#broadcast(entries);
+  }
+
+  #broadcast(entries: readonly AwarenessEntry[]): void {
     for (const message of awarenessMessages(entries, BROADCAST_BYTES_MAX)) tellOtherRooms(this.#replica, message);
   }
 
