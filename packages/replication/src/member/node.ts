@@ -90,13 +90,17 @@ export class Node extends BaseNode {
    */
   override close(): Promise<void> {
     if (this.#driver.options.ephemeral !== true) return this.#close();
-    return (this.#closing ??= this.#deliver().finally(() => this.#close()));
+    return (this.#closing ??= this.#leaveAndClose());
   }
 
-  async #deliver(): Promise<void> {
+  async #leaveAndClose(): Promise<void> {
     const services = this.#services;
     await services.leaving?.catch(() => {});
-    if (services.standings?.hasLeft === false) await leave(services, { needs: mayHoldOwnWrites(services) });
+    try {
+      if (services.standings?.hasLeft === false) await leave(services, { needs: mayHoldOwnWrites(services) });
+    } finally {
+      await this.#close();
+    }
   }
 
   /**

@@ -43,7 +43,9 @@ export function relay(
 ): number {
   const [server] = core.peers.members.values();
   if (server?.isLeased === true && from === undefined) {
-    const isAhead = core.groups.get(group.key)?.engine?.incarnation.hasUnpublished === true;
+    const engine = core.groups.get(group.key)?.engine;
+    // A direct edit of a document becomes an event only with its commit.
+    const isAhead = engine?.type.settle === undefined ? engine?.incarnation.hasUnpublished : !core.storage.isIdle;
     return Number(
       !server.postIfRoom(encodeMessage({ ...message, delay: message.delay ?? (isAhead ? "write" : undefined) })),
     );
