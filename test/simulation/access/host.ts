@@ -2,7 +2,7 @@
 import { createActor, unixMs } from "@coppice/crdt";
 import { Core, type CoreEffects, type CoreOptions, type Group, nodeBytes } from "@coppice/replication/testing";
 import { type GroupCommit, type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
-import { drawProtocol } from "../features.ts";
+import { drawProtocol, pinFeatures } from "../features.ts";
 import { type Content, TYPES, contentIn, drawOperation, perform } from "./content.ts";
 import type { Ledger, Write } from "./ledger.ts";
 import { ModelStore } from "./model-store.ts";
@@ -84,9 +84,11 @@ export class Host {
       heartbeatMs: HEARTBEAT_MS,
       snapshotIntervalMs: () => snapshotIntervalMs,
       idleGraceMs: random.pick([100, 60_000]),
-      ...drawProtocol(this.#stage.seed, this.name),
-      smallStateBytes: 0,
-      ...this.#role.options(this.incarnation),
+      ...pinFeatures(this.#stage.seed, {
+        ...drawProtocol(this.#stage.seed, this.name),
+        smallStateBytes: 0,
+        ...this.#role.options(this.incarnation),
+      }),
     });
     this.core = core;
     for (const { row, records, journalEnd, nextPosition } of this.store.groups.values()) {
