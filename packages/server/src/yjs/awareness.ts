@@ -209,7 +209,9 @@ export class Awareness implements Disposable {
 
   #renew(isRoutine = false): void {
     const state = this.getLocalState();
-    if (state !== null && !this.#isDestroyed) this.#show([this.#announce(state, isRoutine)], "local", state);
+    if (state === null) return;
+    if (isRoutine) this.#show([this.#announce(state, true)], "local", state);
+    else this.setLocalState(state);
   }
 
   #announce(state: AwarenessState | null, isRoutine = false): AwarenessEntry {
