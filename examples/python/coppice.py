@@ -11,6 +11,7 @@ import json
 import math
 import os
 import ssl
+import time
 import urllib.parse
 from datetime import datetime, timezone
 from pathlib import Path
@@ -106,25 +107,56 @@ class Client:
 
     def watch(self, group: str, after: str = "") -> Iterator[tuple[str, Any]]:
         """Digests and values: now, unless the digest is `after`, and after each change. Ends with the group."""
+        for event, _, body in self._events(f"{_path(group)}/watch", after):
+            if event == "deleted":
+                return
+            yield body["digest"], _from_json(body["value"])
+
+    def changes(self, group: str = "", prefix: str = "") -> Iterator[tuple[str, dict[str, Any]]]:
+        """The events of a group, or of all groups below a prefix, as names and data. The groups need not exist yet.
+
+        A lost connection is resumed, if that succeeds within the timeout. See "Changes and prefixes" in the HTTP API."""
+        query = urllib.parse.urlencode({"changes": "true", **({"prefix": prefix} if prefix else {"group": group})})
+        cursor = ""
+        lost_at: Optional[float] = None
+        while lost_at is None or time.monotonic() - lost_at < self._timeout:
+            try:
+                for event, cursor, body in self._events(f"/v1/watches?{query}", cursor):
+                    lost_at = None
+                    yield event, _from_json(body)
+            except (OSError, http.client.HTTPException):
+                if not cursor:
+                    raise
+            except CoppiceError as error:
+                if error.status != 503:
+                    raise
+            lost_at = lost_at or time.monotonic()
+            time.sleep(0.5)
+        raise ConnectionError(f"the watch was not resumed within {self._timeout} seconds")
+
+    def _events(self, path: str, after: str) -> Iterator[tuple[str, str, Any]]:
+        """The name, id and data of each server-sent event."""
         connection = self._connect()
         try:
             # The server says something at least every 15 seconds; a longer silence is a lost connection.
-            connection.request("GET", f"{_path(group)}/watch", headers={**self._headers(), "Last-Event-ID": after})
+            connection.request("GET", path, headers={**self._headers(), "Last-Event-ID": after})
             response = connection.getresponse()
             if response.status != 200:
                 raise CoppiceError(json.loads(response.read()))
             event = ""
             for line in response:
+                if not line.endswith(b"\n"):
+                    raise ConnectionError("the connection ended within an event")
                 field, _, text = line.decode().rstrip("\n").partition(": ")
                 if field == "event":
                     event = text
+                elif field == "id":
+                    after = text
                 elif field == "data":
-                    if event == "deleted":
-                        return
                     body = json.loads(text)
                     if event == "error":
                         raise CoppiceError({"status": 422, **body})
-                    yield body["digest"], _from_json(body["value"])
+                    yield event, after, body
         finally:
             connection.close()
 

@@ -55,6 +55,15 @@ def main() -> int:
     client.perform("python/value", {"op": "set", "args": [given]}, type="lww")
     print(f"a value comes back as it was given: {client.value('python/value') == given}")
 
+    # The watch begins before the group is written, and then gets only the key that changes.
+    flags = iter(["search", "dark"])
+    for event, body in client.changes(prefix="python/flags/"):
+        if event == "change":
+            print(f"changed in {body['id']}: {body['changes']}")
+            break
+        if event in ("ready", "value"):
+            client.perform("python/flags/web", {"op": "set", "args": [next(flags), True]}, type="lwwmap")
+
     try:
         Client.of_directory(data, "token.read").increment("python/visits")
     except CoppiceError as error:

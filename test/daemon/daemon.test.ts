@@ -163,6 +163,24 @@ test("the watch command goes on when its node restarts", { tags: "deep" }, async
   expect(await watching).toEqual({ status: 0, out: "1\n2\n", err: "" });
 });
 
+test("a watch of a prefix prints what has changed while it was disconnected", { tags: "deep" }, async () => {
+  const data = await temporaryDirectory();
+  const daemon = await Daemon.start(data);
+  for (const id of ["f/a", "f/b"]) await coppice(["set", id, "k", "1", "--data", data]);
+  const watching = coppice(["watch", "--prefix", "f/", "--changes", "--count", "4", "--data", data]);
+  const headers = { authorization: `Bearer ${(await readFile(daemon.ready.tokenFile ?? "", "utf8")).trim()}` };
+  await until(async () =>
+    (await (await fetch(`${daemon.ready.url}/v1/metrics`, { headers })).text()).includes("coppice_watchers 1"),
+  );
+  await coppice(["remove", "f/a", "k", "--data", data]);
+  await daemon.stop("SIGKILL");
+  const { url } = (await Daemon.start(data)).ready;
+  await fetch(`${url}/v1/groups/f%2Fb`, { method: "DELETE", headers });
+  const out = 'f/a = {"k":1}\nf/b = {"k":1}\nf/a ["k"] removed\nf/b deleted\n';
+  expect(await watching).toEqual({ status: 0, out, err: "" });
+  expect(await coppice(["watch", "--data", data])).toMatchObject({ status: 2 });
+});
+
 test("a token for reading reads, and is refused for anything else", { tags: "deep" }, async () => {
   const data = await temporaryDirectory();
   await Daemon.start(data);

@@ -30,6 +30,7 @@ test.runIf(hasPython())("the Python example counts, follows and changes", { tags
     "events, by a view: [7, 0]",
     "calls in this session: 2",
     "a value comes back as it was given: True",
+    "changed in python/flags/web: [{'path': ['dark'], 'value': True}]",
     "with the token for reading: FORBIDDEN",
   ]);
   const elsewhere = run("python3", [join(example, "main.py"), join(data, "none")]);

@@ -142,6 +142,7 @@ const THROWING: Calls = {
   "PageOptions connectPage": (odd) =>
     connectPage(plus(odd, { credential: "ann", url: "ws://127.0.0.1:1", storage: memoryStorage() })),
   "SharedTabsOptions sharedTabs": (odd) => sharedTabs(odd),
+  "LiveMapOptions liveMap": (odd) => client.liveMap("a", odd),
   "HttpClientOptions createHttpClient": (odd) => createHttpClient(odd),
 };
 

@@ -105,3 +105,10 @@ test("a page keeps the modules that are imported only for their effects", async 
   for (const name of ["storage/dist/dispose-symbols.js", "replication/dist/libp2p/globals.js"])
     expect(modules).toContainEqual(expect.stringContaining(`node_modules/coppice/packages/${name}`));
 });
+
+test("the HTTP client with its live map takes at most 8 kB", async ({ annotate }) => {
+  const { chunks } = await bundlePage(use("createHttpClient", "coppice/http-client"), project);
+  const bytes = gzipSync(chunks.join(""), { level: 9 }).length;
+  await annotate(`${bytes} bytes`);
+  expect(bytes).toBeLessThanOrEqual(8000);
+});

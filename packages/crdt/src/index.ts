@@ -95,3 +95,4 @@ export type { Encryption, MessageCipher } from "./type.ts";
 export { type Stepwise, stepwise } from "./stepwise/stepwise.ts";
 export { type KeyAges, keyAges } from "./types/key-ages.ts";
 export { keyCollector } from "./types/changed-keys.ts";
+export { ValuePaths } from "./types/value-paths.ts";

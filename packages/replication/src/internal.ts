@@ -24,6 +24,7 @@ export { NodeInternals } from "./member/node-internals.ts";
 export type { UserWrites } from "./member/user-writes.ts";
 export type { FeedOrigin, FeedRows, FeedSink } from "./node/feed.ts";
 export { type HiddenPresence, hiddenPresence } from "./node/hidden-presence.ts";
+export { WatchedGroups } from "./feeds/watched-groups.ts";
 export { SinkFailure } from "./feeds/sink-failure.ts";
 export { forgetFeed } from "#fleet";
 export { checkFunction } from "./error.ts";

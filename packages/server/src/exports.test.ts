@@ -58,6 +58,7 @@ const INTERNAL = new Set([
   "parseExactJson",
   "placeBetween",
   "keyCollector",
+  "ValuePaths",
   "rebaserOf",
   "recount",
   "filledStamps",

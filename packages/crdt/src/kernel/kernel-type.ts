@@ -1,7 +1,7 @@
 import type { CrdtType } from "../type.ts";
 import type { Cursor } from "./cursor.ts";
 import type { KernelState } from "./state.ts";
-import type { Store } from "./store.ts";
+import type { MapStore, Store } from "./store.ts";
 
 /** How a type reads and writes its store, at the root or inside a map. */
 export interface Nesting<Value, Mutator> {
@@ -10,6 +10,29 @@ export interface Nesting<Value, Mutator> {
   bind(cursor: Cursor): Mutator;
   /** The value; of an empty store when there is none. */
   read(store: Store | undefined): Value;
+  /**
+   * Of a map: what its value has under a key, or undefined.
+   *
+   * @internal For the other packages of this project.
+   */
+  readonly part?: ((map: MapStore | undefined, key: string) => Part | undefined) | undefined;
+  /**
+   * Whether its value has keys that were never written.
+   *
+   * @internal For the other packages of this project.
+   */
+  readonly hasFixedKeys?: boolean;
+}
+
+/** A store, and how it is read. */
+export interface Part {
+  readonly nesting: Pick<Nesting<unknown, unknown>, "read" | "part" | "hasFixedKeys">;
+  readonly store: Store | undefined;
+}
+
+/** Undefined if the store is. */
+export function partOf(nesting: Part["nesting"], store: Store | undefined): Part | undefined {
+  return store && { nesting, store };
 }
 
 /** The types that a type is made of. */

@@ -5,7 +5,7 @@ import { dwFlag, ewFlag } from "./flag.ts";
 import { gCounter } from "./g-counter.ts";
 import { gSet } from "./g-set.ts";
 import type { Cursor } from "../kernel/cursor.ts";
-import type { AnyNestableType, NestableType, Nesting } from "../kernel/kernel-type.ts";
+import { type AnyNestableType, type NestableType, type Nesting, partOf } from "../kernel/kernel-type.ts";
 import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { freezeRecord, liveChild, liveKeys, mapAt } from "../kernel/map-view.ts";
 import { writeChildRegister } from "../kernel/register.ts";
@@ -80,17 +80,26 @@ class DynamicMapCursor implements DynamicMapMutator {
   }
 }
 
-function readChain(first: Store | undefined, exceptKind?: number): unknown {
+function shownOf(first: Store | undefined, exceptKind?: number): Store | undefined {
   let chosen: Store | undefined;
   for (let store = first; store !== undefined; store = store.sibling) {
     if (store.kind === exceptKind) continue;
     if (isAlive(store) && (chosen === undefined || store.kind < chosen.kind)) chosen = store;
   }
-  if (chosen?.kind === KIND_MAP) {
-    if (listBody(chosen) !== undefined) return dynamicList.nesting.read(chosen);
-    if (cappedBody(chosen) !== undefined) return cappedCounter.nesting.read(chosen);
+  return chosen;
+}
+
+function nestingOf(store: Store): Nesting<unknown, unknown> | undefined {
+  if (store.kind === KIND_MAP) {
+    if (listBody(store) !== undefined) return dynamicList.nesting;
+    if (cappedBody(store) !== undefined) return cappedCounter.nesting;
   }
-  return chosen === undefined ? undefined : BY_KIND.get(chosen.kind)?.read(chosen);
+  return BY_KIND.get(store.kind);
+}
+
+function readChain(first: Store | undefined, exceptKind?: number): unknown {
+  const store = shownOf(first, exceptKind);
+  return store && nestingOf(store)?.read(store);
 }
 
 function readMap(store: Store | undefined): unknown {
@@ -102,6 +111,10 @@ const dynamicMap: Nesting<unknown, DynamicMapMutator> = {
   kind: KIND_MAP,
   bind: (cursor) => new DynamicMapCursor(cursor),
   read: readMap,
+  part: (map, key) => {
+    const store = shownOf(map?.children.get(key));
+    return store && partOf(nestingOf(store) ?? { read: () => undefined }, store);
+  },
 };
 
 const DYNAMIC_OPERATIONS = ["get", "has", "delete", "clear"];

@@ -1,5 +1,5 @@
 import type { Cursor } from "../kernel/cursor.ts";
-import type { NestableType } from "../kernel/kernel-type.ts";
+import { type NestableType, type Part, partOf } from "../kernel/kernel-type.ts";
 import { KIND_BODY, KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { freezeRecord, liveChild, liveKeys } from "../kernel/map-view.ts";
 import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
@@ -68,7 +68,8 @@ class JsonMapCursor implements JsonMapMutator {
   }
 
   has(path: JsonPath): boolean {
-    return this.get(path) !== undefined;
+    const [place, key] = this.#split(path);
+    return partAt(place.find() as MapStore | undefined, key) !== undefined;
   }
 
   toJSON(): JsonMapValue {
@@ -265,6 +266,14 @@ function readAt(map: MapStore | undefined, key: string): Value | undefined {
   return body === undefined ? readMap(inner) : readList(body, jsonElements);
 }
 
+function partAt(map: MapStore | undefined, key: string): Part | undefined {
+  const inner = liveChild(map, key, KIND_MAP);
+  if (inner !== undefined)
+    return partOf(listBody(inner) ? { read: () => readAt(map, key) } : { read: readMap, part: partAt }, inner);
+  const value = readAt(map, key);
+  return value === undefined ? undefined : { nesting: { read: () => value }, store: undefined };
+}
+
 function readMap(store: Store | undefined): JsonMapValue {
   const map = store as MapStore | undefined;
   if (map === undefined || !isAlive(map)) return freezeRecord([]);
@@ -281,7 +290,7 @@ function readMap(store: Store | undefined): JsonMapValue {
  */
 export const jsonMap: NestableType<JsonMapValue, JsonMapMutator, JsonMapView> = kernelType(
   "ormap",
-  { kind: KIND_MAP, bind: (cursor) => new JsonMapCursor(cursor), read: readMap },
+  { kind: KIND_MAP, bind: (cursor) => new JsonMapCursor(cursor), read: readMap, part: partAt },
   ["set", "get", "has", "assign", "fromJSON", "toJSON", "delete", "setList"],
   NESTED_RULES,
 );

@@ -1,5 +1,5 @@
 import type { Cursor } from "../kernel/cursor.ts";
-import type { NestableType } from "../kernel/kernel-type.ts";
+import { type NestableType, partOf } from "../kernel/kernel-type.ts";
 import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { countChildren, freezeRecord, liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
 import { writeChildRegister } from "../kernel/register.ts";
@@ -86,7 +86,12 @@ export type LwwMapValue<T> = { readonly [key: string]: T };
 
 const dynamic: NestableType<LwwMapValue<unknown>, LwwMapMutator<unknown>, LwwMapView<unknown>> = kernelType(
   "lwwmap",
-  { kind: KIND_MAP, bind: (cursor) => new LwwMapCursor(cursor), read: (store) => freezeRecord(readEntries(store)) },
+  {
+    kind: KIND_MAP,
+    bind: (cursor) => new LwwMapCursor(cursor),
+    read: (store) => freezeRecord(readEntries(store)),
+    part: (map, key) => partOf({ read: readRegister }, liveChild(map, key, KIND_LWW)),
+  },
   ["set", "get", "has", "delete", "clear"],
 );
 

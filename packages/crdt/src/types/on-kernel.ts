@@ -14,6 +14,9 @@ import { rebasers } from "../rebase/rebaser.ts";
 import { kernelSteps } from "../stepwise/kernel-steps.ts";
 import type { SteppedDecoder } from "../stepwise/stepwise.ts";
 
+/** The `value` functions that read the root with the nesting of their type. */
+export const readsItsNesting: WeakSet<object> = /* @__PURE__ */ new WeakSet();
+
 /** Makes a type of a name, of how it reads and writes its store, and of its plain-data operations. */
 export function kernelType<Value, Mutator extends View, View = Mutator>(
   name: string,
@@ -26,6 +29,8 @@ export function kernelType<Value, Mutator extends View, View = Mutator>(
   decode.stepwise = kernelSteps;
   rebasers.set(applyDelta, kernelRebaserOf);
   kernelRules.set(name, rules);
+  const value = (state: KernelState): Value => nesting.read(state.root);
+  readsItsNesting.add(value);
   return {
     name,
     nesting,
@@ -40,7 +45,7 @@ export function kernelType<Value, Mutator extends View, View = Mutator>(
     encode: encodeWhole,
     encodeSince: encodeState,
     decode,
-    value: (state) => nesting.read(state.root),
+    value,
     canonical: writeCanonical,
     gcInfo: rules.gcInfo ?? (() => ({ collectable: 0, tombstones: 0 })),
     collect: rules.collect ?? (() => 0),

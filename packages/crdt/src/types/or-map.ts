@@ -5,6 +5,7 @@ import {
   type NestedMutator,
   type Nesting,
   checkNestable,
+  partOf,
 } from "../kernel/kernel-type.ts";
 import { KIND_MAP } from "../kernel/kinds.ts";
 import { countChildren, freezeRecord, liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
@@ -120,6 +121,7 @@ export function orMap<Child extends AnyNestableType>(
       kind: KIND_MAP,
       bind: (cursor) => new OrMapCursor(cursor, nesting),
       read: (store) => freezeRecord(readEntries(nesting, store)),
+      part: (map, key) => partOf(nesting, liveChild(map, key, nesting.kind)),
     },
     ["get", "has", "delete", "clear"],
     NESTED_RULES,

@@ -301,6 +301,10 @@ export function rowMapOf<FieldMutator>(
     kind: KIND_MAP,
     bind: (cursor) => new RowMapCursor(cursor, fields),
     read: (store) => freezeRecord(readRows(fields, store as MapStore | undefined)),
+    part: (map, key) => {
+      const row = readChild(fields, map?.children.get(key));
+      return row && { nesting: { read: () => row }, store: undefined };
+    },
   };
   return kernelType<
     { readonly [key: string]: StoredRow },

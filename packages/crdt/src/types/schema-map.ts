@@ -172,7 +172,14 @@ export function schemaMap<const Fields extends SchemaFields, Previous extends An
   };
   const type = kernelType<SchemaMapValue<Fields>, SchemaMapMutator<Fields>, SchemaMapView<Fields>>(
     "struct",
-    { kind: KIND_MAP, bind: bindStamping, read: readMigrated },
+    // A migration can compute each field from all the others.
+    {
+      kind: KIND_MAP,
+      bind: bindStamping,
+      read: readMigrated,
+      part: migration ? undefined : nesting.part,
+      hasFixedKeys: true,
+    },
     [],
     NESTED_RULES,
   );

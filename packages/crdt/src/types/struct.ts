@@ -72,6 +72,11 @@ export function struct<const Fields extends StructFields>(
       kind: KIND_MAP,
       bind: (cursor) => bindFields(list, cursor) as StructMutator<Fields> & StructView<Fields>,
       read: (store) => read(store) as StructValue<Fields>,
+      part: (map, key) => {
+        const nesting = list.find(([field]) => field === key)?.[1].nesting;
+        return nesting && { nesting, store: inChain(map?.children.get(key), nesting.kind) };
+      },
+      hasFixedKeys: true,
     },
     [],
     NESTED_RULES,

@@ -1,5 +1,5 @@
 // The writes that a gateway makes for users: over HTTP, and from editors.
-import type { AnyCrdtType, Transaction } from "@coppice/crdt";
+import { type AnyCrdtType, type Transaction, ValuePaths } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import type { Accounts, DocumentBytes } from "../serving/accounts/accounts.ts";
@@ -55,6 +55,19 @@ export class UserWrites {
   wholeValue(replica: AnyReplica): unknown {
     this.#admission?.checkValue(known(this.#driver, replica.id));
     return replica.value();
+  }
+
+  /** The part of the value at a path. Builds only that part of a map. Throws `MEMORY_SHORT`. */
+  valueAt(replica: AnyReplica, path: readonly string[]): unknown {
+    const { state } = Replica.host(replica).engine();
+    const found = path.length === 0 ? undefined : ValuePaths.of(replica.type, state)?.find(path);
+    if (found?.isLarge === true) this.#admission?.checkValue(known(this.#driver, replica.id));
+    let value = found === undefined ? this.wholeValue(replica) : found.read();
+    for (const key of found?.rest ?? path) {
+      if (typeof value !== "object" || value === null || !Object.hasOwn(value, key)) return undefined;
+      value = (value as Record<string, unknown>)[key];
+    }
+    return value;
   }
 
   /** Call before a group is opened for a user's write, which would create it with that type. */

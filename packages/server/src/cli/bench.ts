@@ -1,7 +1,7 @@
 /** Measures what a node does over HTTP, through keep-alive connections of this process. */
 import { Agent, request } from "node:http";
 import { Agent as TlsAgent } from "node:https";
-import { readEvents } from "./event-stream.ts";
+import { readEvents } from "../http-client/event-stream.ts";
 
 export interface Target {
   readonly url: string;

@@ -6,7 +6,7 @@ import type { Problem } from "../http/server/problem.ts";
 import { readTokenText } from "../auth/token-files.ts";
 import { readEndpoint, tokenPath } from "../daemon/files.ts";
 import { describeForeignResponse, parseObject } from "../http-client/foreign-response.ts";
-import { readEvents } from "./event-stream.ts";
+import { readEvents } from "../http-client/event-stream.ts";
 import { CliError, EXIT, exitStatus } from "./failure.ts";
 
 export interface Connection {

@@ -2,8 +2,10 @@
 import { backoffMs, checkNames, warnOfNames, whenAborted, withTimeout } from "@coppice/storage/basics";
 import type { OperationsBody, OperationsRequest } from "../http/api.ts";
 import type { Problem } from "../http/server/problem.ts";
+import { ChangeStream } from "./change-stream.ts";
 import { HttpClientError, type WriteState } from "./error.ts";
 import { describeForeignResponse, parseObject } from "./foreign-response.ts";
+import { LiveMap, type LiveMapEnvironment, type LiveMapOptions } from "./live-map.ts";
 import { NodeChoice, failureCode } from "./node-choice.ts";
 
 export interface HttpClientOptions {
@@ -19,6 +21,8 @@ export interface HttpClientOptions {
 }
 
 export interface HttpReadOptions {
+  /** A key of a map, or a path of keys. Only that part of the value is read, and is null if absent. */
+  readonly key?: string | readonly string[];
   /** The session token of an earlier result, so that no node returns older data. */
   readonly sessionToken?: string | undefined;
   /** Aborts the call, which then rejects with the code `ABORTED`. */
@@ -85,7 +89,7 @@ const TRANSIENT = new Set([429, 503, 507]);
 /** A proxy's refusals of the request itself. After any other status, even 404 for a missing error page, the node may have it. */
 const NOT_FORWARDED = new Set([400, 413, 414, 429, 431]);
 
-/** Returns a client that retries across nodes. It needs no closing. Throws `TypeError` for invalid options. */
+/** Returns a client that retries across nodes. Only its live maps need closing. Throws `TypeError` for invalid options. */
 export function createHttpClient(options: HttpClientOptions): HttpClient {
   return new HttpClient(options);
 }
@@ -98,6 +102,7 @@ export class HttpClient {
   readonly #nodes: NodeChoice;
   readonly #token: HttpClientOptions["token"];
   readonly #timeoutMs: number;
+  readonly #streams: ChangeStream[] = [];
 
   /** Use {@link createHttpClient}. */
   constructor(options: HttpClientOptions) {
@@ -139,10 +144,15 @@ export class HttpClient {
   /** The value of a group. */
   async read(group: string, options: HttpReadOptions = {}): Promise<HttpReadResult> {
     // An earlier result can serve as the options.
-    if (!("digest" in options || "replayed" in options)) warnOfNames("read", options, ["sessionToken", "signal"]);
-    const { signal } = options;
+    if (!("digest" in options || "replayed" in options))
+      warnOfNames("read", options, ["key", "sessionToken", "signal"]);
+    const { signal, key = [] } = options;
+    const query = [key]
+      .flat()
+      .map((each) => `key=${encodeURIComponent(each)}`)
+      .join("&");
     const call: Call = {
-      path: pathOf(group, "value"),
+      path: pathOf(group, query === "" ? "value" : `value?${query}`),
       headers: sessionHeader(options),
       attemptMs: WAIT_MS_DEFAULT + ANSWER_MS,
       state: { applied: false, url: undefined, idempotencyKey: undefined },
@@ -150,6 +160,20 @@ export class HttpClient {
     const { body, headers } = await this.#call(call, signal);
     const { value, digest } = body as HttpReadResult;
     return { value, digest, sessionToken: headers.get("session-token") ?? undefined };
+  }
+
+  /**
+   * Returns a map that follows a group until it is closed. The group need not exist yet. Throws `TypeError` for invalid
+   * options. This is a preview: it may change in a later release.
+   */
+  liveMap<Value = unknown>(group: string, options: LiveMapOptions = {}): LiveMap<Value> {
+    checkGroup(group);
+    const token = async (url: string): Promise<string> =>
+      typeof this.#token === "string" ? this.#token : await this.#token(url);
+    let stream = this.#streams.find((each) => each.hasRoom);
+    if (stream === undefined) this.#streams.push((stream = new ChangeStream(this.#nodes, token)));
+    const write: LiveMapEnvironment["write"] = (request, sessionToken) => this.write(group, request, { sessionToken });
+    return new LiveMap({ stream, timeoutMs: this.#timeoutMs, write }, group, options);
   }
 
   async #call(call: Call, given: AbortSignal | undefined): Promise<Answer> {
@@ -269,8 +293,12 @@ function refuseLossy(this: Readonly<Record<string, unknown>>, key: string, value
   return value;
 }
 
-function pathOf(group: string, rest: string): string {
+function checkGroup(group: string): void {
   if (typeof group !== "string") throw new TypeError('name a group by a string, such as "counter/views"');
+}
+
+function pathOf(group: string, rest: string): string {
+  checkGroup(group);
   return `/v1/groups/${encodeURIComponent(group)}/${rest}`;
 }
 

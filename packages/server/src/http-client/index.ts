@@ -1,5 +1,5 @@
 /**
- * An HTTP client that retries writes without applying them twice.
+ * An HTTP client that retries writes without applying them twice, and keeps live copies of maps.
  *
  * @module
  */
@@ -14,3 +14,4 @@ export {
   createHttpClient,
 } from "./http-client.ts";
 export type { OperationsRequest } from "../http/api.ts";
+export type { LiveMap, LiveMapOptions } from "./live-map.ts";

@@ -263,3 +263,17 @@ export function groupBody(status: GroupStatus): GroupBody {
     pendingBytes: status.pendingBytes,
   };
 }
+
+/** A changed key of a map: its new value, or its removal. */
+export interface PathChange {
+  readonly path: readonly string[];
+  readonly value?: unknown;
+  readonly removed?: true;
+}
+
+/** The data of an event of a watch. Its name determines which fields it has. */
+export interface WatchBody extends Partial<ValueBody> {
+  readonly changes?: readonly PathChange[];
+  readonly code?: string;
+  readonly detail?: string;
+}

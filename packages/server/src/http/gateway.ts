@@ -75,7 +75,7 @@ import { GOING_AWAY } from "./server/sockets.ts";
 import { webSocketUpgrades } from "./server/upgrades.ts";
 import { listRefusedRequests } from "./groups/refused-writes.ts";
 import { type View, Views } from "./groups/views.ts";
-import { WatchHub } from "./groups/watch-hub.ts";
+import { WatchHub } from "./watches/watch-hub.ts";
 
 export interface GatewayOptions {
   /** The node to serve. */

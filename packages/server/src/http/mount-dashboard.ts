@@ -12,7 +12,7 @@ import type { NoticeLog } from "../notice-log.ts";
 import { assetRoutes } from "./dashboard/assets.ts";
 import { browserSessionRoutes, dashboardRoutes } from "./dashboard/routes.ts";
 import { guard, routeContext } from "./gateway.ts";
-import { WatchHub } from "./groups/watch-hub.ts";
+import { WatchHub } from "./watches/watch-hub.ts";
 import { statusRoutes } from "./routes/status.ts";
 import { watchRoutes } from "./routes/watch.ts";
 import { comparedHost } from "./server/address.ts";

@@ -68,7 +68,8 @@ function addCommand(program: Command, { streams }: CliContext): void {
     // For any other type the node says what it can do.
     const op = ADDING.get(type) ?? "add";
     const argument = op === "increment" ? wholeNumber(text) : jsonOrText(text, streams);
-    const body = await change(client, id, { ...options, type }, [{ op, args: [argument] }]);
+    const printsValue = options.json === true || op === "increment";
+    const body = await change(client, id, { ...options, type }, [{ op, args: [argument] }], printsValue);
     if (options.json === true) streams.out(jsonLine({ id, value: body.value, digest: body.digest }));
     else if (op === "increment") streams.out(`${String(body.value)}\n`);
   });
@@ -192,10 +193,11 @@ async function change(
   id: string,
   { ack, type, recreate, timeout }: ChangeOptions,
   operations: readonly Operation[],
+  value: boolean = false,
 ): Promise<OperationsBody> {
   const body = {
     operations,
-    value: true,
+    value,
     // Sooner than this side gives up: only the node can say that the write is applied nevertheless.
     timeoutMs: Math.ceil(timeout * ANSWER_SHARE),
     ...(type === undefined ? {} : { type }),

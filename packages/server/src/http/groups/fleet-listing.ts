@@ -1,16 +1,10 @@
 // Lists the groups of a whole fleet from its database.
 import type { GroupListOptions, Node } from "@coppice/replication";
-import {
-  decodeGroupKey,
-  domainOf,
-  encodeDomainPrefixes,
-  encodeGroupId,
-  encodeGroupPrefix,
-  formatGroupId,
-} from "@coppice/storage";
+import { decodeGroupKey, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { type ListedRow, decodeSharedMeta } from "@coppice/storage/fleet";
 import { type GroupBody, groupBody } from "../api.ts";
 import type { FleetServer } from "../server/fleet-server.ts";
+import { prefixesOf } from "./listed-ranges.ts";
 
 /** Groups that are loaded at the same time to learn their digest. */
 const FINDS_AT_ONCE = 100;
@@ -25,18 +19,6 @@ export async function listRows(fleet: FleetServer, options: GroupListOptions, co
     if (!isPassed) rows.push(...(await fleet.journal.list({ prefix, after, limit: count - rows.length })));
   }
   return rows;
-}
-
-/** Sorted, and none within another. */
-function prefixesOf({ prefix, domains, within }: GroupListOptions): string[] {
-  const asked = prefix === undefined ? "" : encodeGroupPrefix(prefix);
-  // A string in a rule names one group, and a tuple all groups below it.
-  const ofRules = within?.map((id) => (typeof id === "string" ? encodeGroupId(id) : encodeGroupPrefix(id)));
-  const allowed = ofRules ?? domains?.flatMap(encodeDomainPrefixes) ?? [""];
-  const both = allowed.flatMap((one) => (one.startsWith(asked) ? one : asked.startsWith(one) ? asked : []));
-  const outermost: string[] = [];
-  for (const one of both.toSorted()) if (!one.startsWith(outermost.at(-1) ?? " ")) outermost.push(one);
-  return outermost;
 }
 
 /** A group that was written since its snapshot is loaded, because only its type can compute the digest. */

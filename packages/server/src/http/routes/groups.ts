@@ -22,6 +22,7 @@ import {
 } from "../groups/context.ts";
 import { type ConditionHeaders, checkConditions, conditionHeaders, entityTag, isKnown } from "../groups/etag.ts";
 import { describeRows, listRows } from "../groups/fleet-listing.ts";
+import { listedFor } from "../groups/listed-ranges.ts";
 import { REVALIDATED } from "../server/caching.ts";
 import { exactObject, group, groupIdParams, numberInQuery, partialObject } from "../server/schemas.ts";
 import { toJson, writingJson } from "../groups/wire-json.ts";
@@ -207,7 +208,7 @@ function valueRoute(app: FastifyInstance, context: RouteContext): void {
         const tag = entityTag(digest);
         void reply.headers({ ...REVALIDATED, etag: tag });
         if (isKnown(headers["if-none-match"], tag)) return reply.code(304).send();
-        const value = writingJson(() => toJson(pick(context.userWrites.wholeValue(replica), query.key)));
+        const value = writingJson(() => toJson(context.userWrites.valueAt(replica, [query.key ?? []].flat())));
         writingJson(() => context.budgets?.sent(reply, value));
         return { id: formatGroupId(status.id), type: status.type, digest, value };
       });
@@ -241,25 +242,9 @@ async function listGroups({ node, fleet }: RouteContext, query: ListQuery, grant
   return { groups: bodies, next: page.length > limit ? (bodies.at(-1)?.id ?? null) : null };
 }
 
-/** A user gets what rules cover: `decide` is asked about single groups only. */
-function listedFor({ user, info }: Grant): GroupListOptions {
-  if (user !== undefined) return { within: Object.values(user.rules ?? {}).flatMap((ids) => ids ?? []) };
-  return info.domains === undefined ? {} : { domains: info.domains };
-}
-
 /** A recheck may have withdrawn a rule while the database of a fleet was listing its groups. */
 function checkCovered({ groups, next }: GroupPageBody, { user }: Grant): void {
   const rules = new CompiledRules(user?.rules);
   const ids = groups.map(({ id }) => id).concat(next ?? []);
   if (ids.some((id) => rules.levelOf(encodeGroupId(parseGroupId(id))) === undefined)) throw accessUnavailable();
-}
-
-function pick(value: unknown, key: ValueQuery["key"]): unknown {
-  const keys = key === undefined ? [] : typeof key === "string" ? [key] : key;
-  let current = value;
-  for (const step of keys) {
-    if (typeof current !== "object" || current === null || !Object.hasOwn(current, step)) return undefined;
-    current = (current as Record<string, unknown>)[step];
-  }
-  return current;
 }

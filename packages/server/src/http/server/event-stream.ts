@@ -86,11 +86,20 @@ export class EventStream {
 
   /** The same for what {@link eventText} has made. */
   sendEncoded(message: string | Buffer): Sent {
-    if (this.#stalled.isRunning) return "refused";
+    return this.#stalled.isRunning ? "refused" : this.queue(message);
+  }
+
+  /** Whether the reader is behind. `drained` follows. */
+  get isFull(): boolean {
+    return this.#stalled.isRunning || this.#isHoldFull;
+  }
+
+  /** Sends even to a reader that is behind. In a fleet the message waits, and is dropped if `isWithdrawn` then returns true. */
+  queue(message: string | Buffer, isWithdrawn?: () => boolean): Sent {
     const output = this.#output;
     if (output === undefined) return this.#write(message) ? "more" : "last";
     output.add(message.length, () => {
-      this.#write(message);
+      if (isWithdrawn?.() !== true) this.#write(message);
       if (!this.#isHoldFull || output.bytes > 0) return;
       this.#isHoldFull = false;
       if (!this.#stalled.isRunning) this.#drained?.();

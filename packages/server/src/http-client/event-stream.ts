@@ -13,7 +13,11 @@ export async function* readEvents(body: AsyncIterable<Uint8Array>): AsyncGenerat
   let id = "";
   let data: string[] = [];
   for await (const chunk of body) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split(/\r\n|\n|\r(?!$)/);
+    const text = decoder.decode(chunk, { stream: true });
+    rest += text;
+    // A long line must not be searched again for each of its chunks.
+    if (!/[\r\n]/.test(text)) continue;
+    const lines = rest.split(/\r\n|\n|\r(?!$)/);
     rest = lines.pop() ?? "";
     for (const line of lines) {
       const [, field, value = ""] = /^([^:]*)(?:: ?(.*))?$/s.exec(line) ?? [];

@@ -1,15 +1,16 @@
 import { type GroupStatus, type Replica, ReplicationError, type User } from "@coppice/replication";
 import { formatGroupId } from "@coppice/storage";
-import { type RouteContext, openReplica } from "./context.ts";
+import { type RouteContext, openReplica } from "../groups/context.ts";
 import type { Sent } from "../server/event-stream.ts";
 import { oncePerTurn } from "../server/once-per-turn.ts";
 import { jsonBytes } from "../server/json-bytes.ts";
-import { toJson, writingJson } from "./wire-json.ts";
+import { toJson, writingJson } from "../groups/wire-json.ts";
+import { RangeHub } from "./range-hub.ts";
 
 /** What a watcher is told: a JSON text that all watchers of the group share. */
 export interface WatchEvent {
-  readonly event: "value" | "deleted" | "error";
-  /** The group's digest: what to resume from. */
+  readonly event: "value" | "change" | "deleted" | "unreadable" | "reset" | "ready" | "error";
+  /** The group's digest, or the cursor of a prefix: what to resume from. */
   readonly id: string;
   readonly data: string;
 }
@@ -51,11 +52,14 @@ const CHECK_MS = 1000;
  * So every watcher gets every final value, and memory does not grow with slow ones.
  */
 export class WatchHub {
+  /** For the watches that do not keep their groups open. */
+  readonly ranges: RangeHub;
   readonly #context: RouteContext;
   readonly #groups = new Map<string, Promise<GroupWatch>>();
 
   constructor(context: RouteContext) {
     this.#context = context;
+    this.ranges = new RangeHub(context);
     context.closing.addEventListener("abort", () => void this.#endAll(), { once: true });
     context.fleet?.onInterrupted(() => void this.#endAll());
   }

@@ -1,0 +1,284 @@
+// A copy of a map that a watch keeps current, with the program's unconfirmed writes on top.
+import { valueFromJson, valueToJson } from "@coppice/crdt";
+import { abortable, checkNames, withTimeout } from "@coppice/storage/basics";
+import type { OperationsRequest, PathChange, WatchBody } from "../http/api.ts";
+import { type ChangeStream, type Subscriber, watchError } from "./change-stream.ts";
+import type { HttpClientError } from "./error.ts";
+
+/** How long an acknowledged write waits to appear in the watch, before the map asks for it. */
+const CONFIRM_MS = 500;
+
+/** How a live map writes. */
+export interface LiveMapOptions {
+  /** The type with which a write creates the group: `rowmap` for the rows of a table. Default `lwwmap`. */
+  readonly type?: string;
+  /** Whether a write recreates a deleted group. Default false. */
+  readonly recreate?: boolean;
+}
+
+export interface LiveMapEnvironment {
+  readonly stream: ChangeStream;
+  readonly timeoutMs: number;
+  write(request: OperationsRequest, sessionToken?: string): Promise<{ readonly sessionToken: string | undefined }>;
+}
+
+interface OwnWrite {
+  readonly key: string;
+  /** Undefined for a removal. */
+  readonly value: unknown;
+  /** Whether the watch has reported this value. */
+  isSeen?: boolean;
+  isStored?: boolean;
+  /** Whether the current connection began after its acknowledgement. */
+  isAwaited?: boolean;
+}
+
+/**
+ * A map that follows a group; the result of `HttpClient.liveMap`. It reconnects by itself, and stores nothing on the device.
+ * Treat its values as read-only. This is a preview: it may change in a later release.
+ */
+export class LiveMap<Value = unknown> {
+  /** `connecting` until the content has arrived, and again while the connection is lost. */
+  status: "connecting" | "live" | "closed" = "connecting";
+  /** Why the connection was lost, or why the map has closed itself. */
+  error: HttpClientError | undefined;
+  readonly #environment: LiveMapEnvironment;
+  readonly #options: LiveMapOptions;
+  readonly #subscriber: Subscriber;
+  readonly #listeners = new Set<(keys: readonly string[]) => void>();
+  #confirmed = new Map<string, unknown>();
+  /** The latest unconfirmed write of each key. */
+  readonly #own = new Map<string, OwnWrite>();
+  #snapshot: Map<string, unknown> | undefined;
+  /** Whether the current connection has sent `ready`. */
+  #isReady = false;
+  #type: string | undefined;
+  #writing: Promise<unknown> = Promise.resolve();
+  #sessionToken: string | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  /** Use `HttpClient.liveMap`. */
+  constructor(environment: LiveMapEnvironment, group: string, options: LiveMapOptions) {
+    checkNames("liveMap", options, ["type", "recreate"]);
+    this.#environment = environment;
+    this.#options = options;
+    this.#subscriber = {
+      group,
+      digest: "",
+      connecting: (mayWait) => this.#connecting(mayWait),
+      receive: (event, body) => this.#receive(event, body),
+      fail: (error, isFinal) => this.#fail(error, isFinal),
+    };
+    environment.stream.add(this.#subscriber);
+  }
+
+  /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */
+  get [Symbol.toStringTag](): string {
+    return "LiveMap";
+  }
+
+  /** Returns the value of a key, or undefined. */
+  get(key: string): Value | undefined {
+    return (this.#own.has(key) ? this.#own.get(key)?.value : this.#confirmed.get(key)) as Value | undefined;
+  }
+
+  /** Returns a copy of all entries, which is the same object until the next change. It needs no `this`. */
+  readonly snapshot = (): ReadonlyMap<string, Value> => {
+    if (this.#snapshot === undefined) {
+      this.#snapshot = new Map(this.#confirmed);
+      for (const [key, { value }] of this.#own) put(this.#snapshot, key, value);
+    }
+    return this.#snapshot as Map<string, Value>;
+  };
+
+  /**
+   * Calls `fn` with the keys that may have changed, or with none for a change of `status`. Returns a function that
+   * unsubscribes. It needs no `this`.
+   */
+  readonly subscribe = (fn: (keys: readonly string[]) => void): (() => void) => {
+    this.#listeners.add(fn);
+    return () => void this.#listeners.delete(fn);
+  };
+
+  /** Resolves once the map is `live`. Rejects with `HttpClientError` if it closes, or after the client's `timeoutMs`. */
+  async ready(): Promise<void> {
+    let stop: (() => void) | undefined;
+    const settled = new Promise<void>((resolve) => {
+      const check = (): void => void (this.status === "connecting" || resolve());
+      stop = this.subscribe(check);
+      check();
+    });
+    const late = (): Error => this.error ?? watchError("UNREACHABLE", "the map did not arrive in time");
+    await withTimeout(this.#environment.timeoutMs, late, [], (signal) => abortable(settled, signal)).finally(stop);
+    this.#checkOpen();
+  }
+
+  /**
+   * Sets a key. The map shows the value at once, and withdraws it if the write fails. Writes are sent in order, and settle
+   * as `HttpClient.write` does.
+   */
+  async set(key: string, value: Value): Promise<void> {
+    if (value === undefined) throw new TypeError("the value is undefined; to remove a key, call delete");
+    // A copy, since the write may wait for earlier ones.
+    await this.#write("set", key, JSON.parse(textOf(value)));
+  }
+
+  /** Removes a key, in the same way as `set` writes one. */
+  delete(key: string): Promise<void> {
+    return this.#write("delete", key);
+  }
+
+  /** Ends the watch; idempotent. Earlier writes are still sent. */
+  close(): void {
+    this.status = "closed";
+    clearTimeout(this.#timer);
+    this.#environment.stream.remove(this.#subscriber);
+    this.#changed([]);
+  }
+
+  #checkOpen(): void {
+    if (this.status === "closed") throw this.error ?? watchError("CLOSED", "the map is closed");
+  }
+
+  async #write(op: string, ...args: [key: string, json?: unknown]): Promise<void> {
+    this.#checkOpen();
+    const [key, json] = args;
+    const write: OwnWrite = { key, value: valueFromJson(json) };
+    const sent = this.#writing.then(() => this.#send(write, [{ op, args }]));
+    this.#writing = sent.catch(() => {});
+    this.#own.set(key, write);
+    this.#changed([key]);
+    await sent;
+  }
+
+  async #send(write: OwnWrite, operations: OperationsRequest["operations"]): Promise<void> {
+    const request = { ...this.#options, type: this.#options.type ?? this.#type ?? "lwwmap", operations };
+    write.isSeen = false;
+    try {
+      this.#sessionToken = (await this.#environment.write(request, this.#sessionToken)).sessionToken;
+      write.isStored = true;
+      if (write.isSeen || this.#shows(write)) this.#drop(write);
+      else this.#confirmLater();
+    } catch (error) {
+      this.#forgetLost(error as HttpClientError);
+      this.#drop(write);
+      throw error;
+    }
+  }
+
+  /** The only node with the last write may be gone, and the others would wait for that write each time. */
+  #forgetLost({ code }: HttpClientError): void {
+    if (code === "TIMEOUT") this.#sessionToken = undefined;
+  }
+
+  #shows({ key, value }: OwnWrite): boolean {
+    return textOf([this.#confirmed.get(key)]) === textOf([value]);
+  }
+
+  #drop(write: OwnWrite): void {
+    if (this.#own.get(write.key) === write && this.#own.delete(write.key)) this.#changed([write.key]);
+  }
+
+  /** The watch never shows a value that was replaced at once. A new connection begins after the write, so its `ready` confirms it. */
+  #confirmLater(): void {
+    const stored = this.#timer === undefined && this.status !== "closed" ? this.#stored() : [];
+    if (stored.length === 0) return;
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      const isLate = stored.some((write) => this.#own.get(write.key) === write);
+      if (isLate && this.#isReady) this.#environment.stream.restart();
+      else this.#confirmLater();
+    }, CONFIRM_MS);
+  }
+
+  #stored(): OwnWrite[] {
+    return [...this.#own.values()].filter((write) => write.isStored);
+  }
+
+  #connecting(mayWait: boolean): string | undefined {
+    const stored = this.#stored();
+    this.#isReady = false;
+    for (const write of stored) write.isAwaited = mayWait;
+    return mayWait && stored.length > 0 ? this.#sessionToken : undefined;
+  }
+
+  #receive(event: string, { digest = "", type, value = {}, changes }: WatchBody): void {
+    if (this.status === "closed") return;
+    if (event === "ready") {
+      [this.status, this.error, this.#isReady] = ["live", undefined, true];
+      for (const write of this.#stored()) if (write.isAwaited) this.#drop(write);
+      this.#confirmLater();
+      return this.#changed([]);
+    }
+    if (typeof value !== "object" || value === null || Array.isArray(value))
+      return this.#fail(watchError("TYPE_CONFLICT", `${this.#subscriber.group} is a ${type}, not a map`), true);
+    if (changes === undefined) this.#type = type;
+    const keys = changes === undefined ? this.#replace(valueFromJson(value) as object) : this.#apply(changes);
+    this.#subscriber.digest = digest;
+    for (const key of keys) {
+      const write = this.#own.get(key);
+      if (write !== undefined && (write.isSeen ||= this.#shows(write)) && write.isStored) this.#own.delete(key);
+    }
+    this.#changed([...new Set(keys)]);
+  }
+
+  #replace(value: object): string[] {
+    const former = this.#confirmed;
+    this.#confirmed = new Map(Object.entries(value));
+    return [...former.keys(), ...this.#confirmed.keys()];
+  }
+
+  #apply(changes: readonly PathChange[]): string[] {
+    const copies = new Set<unknown>();
+    return changes.map(({ path: [key = "", ...rest], value }) => {
+      put(this.#confirmed, key, patched(this.#confirmed.get(key), rest, valueFromJson(value), copies));
+      return key;
+    });
+  }
+
+  #fail(error: HttpClientError, isFinal: boolean): void {
+    if (this.status === "closed") return;
+    [this.status, this.error, this.#isReady] = ["connecting", error, false];
+    this.#forgetLost(error);
+    if (!isFinal) return this.#changed([]);
+    const keys = [...this.snapshot().keys()];
+    this.#confirmed.clear();
+    this.#own.clear();
+    this.#changed(keys);
+    this.close();
+  }
+
+  #changed(keys: readonly string[]): void {
+    if (keys.length > 0) this.#snapshot = undefined;
+    for (const listener of Array.from(this.#listeners)) {
+      try {
+        listener(keys);
+      } catch (error) {
+        // As for an event listener: the error is reported, and does not break the connection.
+        queueMicrotask(() => {
+          throw error;
+        });
+      }
+    }
+  }
+}
+
+function textOf(value: unknown): string {
+  return JSON.stringify(valueToJson(value));
+}
+
+function put(map: Map<string, unknown>, key: string, value: unknown): void {
+  if (value === undefined) map.delete(key);
+  else map.set(key, value);
+}
+
+/** Copies each object on the path once for an event, so that earlier snapshots do not change. */
+function patched(former: unknown, [key, ...rest]: readonly string[], value: unknown, copies: Set<unknown>): unknown {
+  if (key === undefined) return value;
+  const copy = (copies.has(former) ? former : { ...(former as object) }) as Record<string, unknown>;
+  const inner = patched(Object.hasOwn(copy, key) ? copy[key] : undefined, rest, value, copies.add(copy));
+  if (inner === undefined) delete copy[key];
+  // An assignment would treat `__proto__` as the prototype.
+  else Object.defineProperty(copy, key, { value: inner, enumerable: true, writable: true, configurable: true });
+  return copy;
+}
