@@ -88,6 +88,8 @@ describe.each(["members", "fleet"] as const)("%s", (kind) => {
       await put(a, id, "x", 1);
       await gets(stream, `value ${id} {"x":1}`);
     }
+    // A storage in memory keeps no journal.
+    if (kind === "members") await b.node.snapshot();
     await expect.poll(() => b.node.group(["f", "a"])?.phase).toBe("stored");
     await put(a, "f/a", "x", 2);
     const last = await gets(stream, "change f/a x=2");
