@@ -17,7 +17,7 @@ function decode(message) {
   return { kind: message[0], name: message.toString("latin1", 2, end), bytes: message.subarray(end) };
 }
 
-function sharedMap(document) {
+function sharedMap(document, forget) {
   const map = document.getMap("map");
   return {
     set(entries) {
@@ -26,6 +26,11 @@ function sharedMap(document) {
     },
     get: (key) => map.get(key),
     onChange: (listener) => void document.subscribe(listener),
+    free() {
+      forget?.();
+      map.free();
+      document.free();
+    },
   };
 }
 
@@ -71,7 +76,7 @@ async function host(directory) {
   );
   return {
     address,
-    open: async (name) => sharedMap(open(name)),
+    open: async (name) => sharedMap(open(name), () => documents.delete(name)),
     list: async () => [...new Set([...documents.keys(), ...stored.updates.keys()])],
     flush: async () => void (await Promise.all(writes)),
     close: () => database.close(),

@@ -34,6 +34,7 @@ await runSections(
     ["automerge-pause", () => automergePause(select("coppice-gateway", "automerge-repo"), scaled(52e3))],
     ["kill", () => readableAfterKill(select("coppice-clients", "hocuspocus"), scaled(1000))],
     ["listing", () => listing(select("coppice-clients", "loro"), scaled(10_000))],
+    ["listing-large", () => listing(select("coppice-clients", "loro"), scaled(100_000))],
   ]),
   command,
 );

@@ -35,10 +35,14 @@ export class Cluster implements AsyncDisposable {
     return directory;
   }
 
-  async host(name: SystemName, { maps, keys }: { maps: number; keys: number }): Promise<Hosted> {
+  async host(
+    name: SystemName,
+    { maps, keys }: { maps: number; keys: number },
+    command: "fill" | "store" = "fill",
+  ): Promise<Hosted> {
     const [host, directory] = [await this.start(name), await this.directory()];
     const address = await host.ask<string>("host", { directory });
-    return { host, address, directory, keys, ids: await host.ask<string[]>("fill", { maps, keys }) };
+    return { host, address, directory, keys, ids: await host.ask<string[]>(command, { maps, keys }) };
   }
 
   /** A client with all maps of a host, and the milliseconds from its dial until it could read them. */

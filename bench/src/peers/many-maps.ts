@@ -41,9 +41,10 @@ function afterKill<Result>(
   names: readonly SystemName[],
   maps: number,
   measure: (worker: Worker, contents: object) => Promise<Result>,
+  command?: "store",
 ): Promise<Map<SystemName, Result[]>> {
   return inTurns(names, 5, async (name, cluster) => {
-    const { host, directory: left, ids, keys } = await cluster.host(name, { ...STORED, maps });
+    const { host, directory: left, ids, keys } = await cluster.host(name, { ...STORED, maps }, command);
     await host.kill();
     return async () => {
       const [worker, directory] = [await cluster.start(name), await cluster.directory()];
@@ -76,8 +77,8 @@ export async function readableAfterKill(names: readonly SystemName[], maps: numb
 }
 
 export async function listing(names: readonly SystemName[], maps: number): Promise<Figure[]> {
-  const results = await afterKill(names, maps, (worker, contents) => worker.ask<Times>("list", contents));
-  return compareTimes(results, `${maps} maps listed after a kill`, 1.5);
+  const results = await afterKill(names, maps, (worker, contents) => worker.ask<Times>("list", contents), "store");
+  return compareTimes(results, `${maps} maps listed after a kill`, 2.5);
 }
 
 function compareTimes(results: Map<SystemName, Times[]>, name: string, ratio: number): Figure[] {

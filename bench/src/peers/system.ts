@@ -8,6 +8,8 @@ export interface SharedMap {
   get(key: string): Value | undefined;
   /** Calls the listener after changes, whoever made them. */
   onChange(listener: () => void): void;
+  /** Frees the memory of a map, without any effect on what is stored. */
+  free?(): void;
 }
 
 /** The process that stores maps and serves them; it uses them, too. */

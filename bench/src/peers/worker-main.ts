@@ -8,6 +8,7 @@ import { type Client, type Host, type SharedMap, type System, type SystemName, t
 
 /** In which what a start has set off is over. */
 const SETTLE_MS = 200;
+const STORED_AT_ONCE = 200;
 
 interface Contents {
   readonly ids: readonly string[];
@@ -60,6 +61,18 @@ answerCommands({
       map.set(Array.from({ length: keys }, (_, key) => [`key${key}`, valueOf(index, key)]));
     }
     await host.flush();
+    return ids;
+  },
+  /** As `fill`, for a host that is killed next. Loro takes minutes to create many documents that all stay in memory. */
+  async store({ maps: count, keys }: { maps: number; keys: number }) {
+    const ids = Array.from({ length: count }, (_, index) => host.newId?.() ?? `map-${index}`);
+    for (let from = 0; from < count; from += STORED_AT_ONCE) {
+      const batch = await Promise.all(ids.slice(from, from + STORED_AT_ONCE).map((id) => host.open(id)));
+      for (const [index, map] of batch.entries())
+        map.set(Array.from({ length: keys }, (_, key) => [`key${key}`, valueOf(from + index, key)]));
+      await host.flush();
+      for (const map of batch) map.free?.();
+    }
     return ids;
   },
   /** The time until a host that starts on what is stored has read all of it. */
