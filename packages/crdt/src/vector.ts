@@ -195,7 +195,12 @@ export class VersionVector implements Iterable<[Actor, number]> {
 
   /** Returns the entries by actor. */
   toJSON(): Record<string, number> {
-    return Object.fromEntries([...this].sort(([a], [b]) => (a < b ? -1 : 1)));
+    if (this.#long !== undefined || this.#actors.length > 1)
+      return Object.fromEntries([...this].sort(([a], [b]) => (a < b ? -1 : 1)));
+    // A list of groups calls this for each, and most have one writer.
+    const json: Record<string, number> = {};
+    for (const actor of this.#actors) json[actor] = this.#seqs[0] as number;
+    return json;
   }
 
   /**

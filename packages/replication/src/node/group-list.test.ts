@@ -45,3 +45,20 @@ test("removals during a listing neither skip nor repeat a key", () => {
   for (const row of [0, 2]) order.remove(row);
   expect([...keys]).toEqual(["1", "3"]);
 });
+
+test("groups that were added in order are listed without sorting, also among later ones", () => {
+  const { groups, add } = directoryOf(0);
+  for (let index = 0; index < 2000; index += 2) add(["users", index]);
+  for (const id of [
+    ["users", 1],
+    ["usersx", 0],
+    ["users", 3],
+  ])
+    add(id);
+  const keyOf = vi.spyOn(groups.contents().rows.records, "key");
+  listGroups(groups, { sorted: true }).next();
+  expect(keyOf.mock.calls.length).toBeLessThan(100);
+  const all = [...listGroups(groups, { sorted: true })];
+  expect(all.map(({ key }) => key)).toEqual([...groups.keys()].toSorted());
+  expect(all.at(-1)?.domain).toBe("usersx");
+});

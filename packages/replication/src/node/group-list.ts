@@ -36,26 +36,21 @@ export function* listGroups(groups: Groups, options: GroupListOptions): Generato
   const prefix = options.prefix === undefined ? "" : encodeGroupPrefix(options.prefix);
   const after = options.after === undefined ? "" : encodeGroupId(options.after);
   const ranges = options.domains === undefined ? [prefix] : rangesOf(options.domains, prefix);
-  const all = (): Iterable<GroupView> => (options.sorted === true ? sorted(groups, ranges, after) : groups.views());
-  for (const group of options.within === undefined ? all() : within(groups, options.within, prefix, after)) {
-    const isAskedFor = ranges.some((range) => group.key.startsWith(range));
-    if (isAskedFor && (group.phase !== "deleted" || options.deleted === true)) yield group;
-  }
+  const isAskedFor = ({ key }: GroupView): boolean => ranges.some((range) => key.startsWith(range));
+  const isByRange = options.sorted === true && options.within === undefined;
+  const sources = isByRange
+    ? ranges.toSorted().map((range) => groups.viewsAfter(range, after))
+    : [options.within === undefined ? groups.views() : within(groups, options.within, prefix, after)];
+  const takesAll = isByRange || ranges[0] === "";
+  for (const source of sources)
+    for (const group of source)
+      if ((takesAll || isAskedFor(group)) && (group.phase !== "deleted" || options.deleted === true)) yield group;
 }
 
 /** What the keys begin with, one or the other, of the groups of these domains that are below the prefix. */
 function rangesOf(domains: readonly string[], prefix: string): readonly string[] {
   const ranges = domains.flatMap(encodeDomainPrefixes).map((range) => (prefix.startsWith(range) ? prefix : range));
   return [...new Set(ranges.filter((range) => range.startsWith(prefix)))];
-}
-
-function* sorted(groups: Groups, ranges: readonly string[], after: string): Generator<GroupView> {
-  for (const range of ranges.toSorted()) {
-    for (const key of groups.keysAfter(range, after)) {
-      const group = groups.view(key);
-      if (group !== undefined) yield group;
-    }
-  }
 }
 
 function* within(groups: Groups, ids: readonly GroupId[], prefix: string, after: string): Generator<GroupView> {

@@ -10,20 +10,21 @@ const ACTORS_FEW = 4;
 export function statusOf(core: Core, group: GroupView): GroupStatus {
   const lag = core.watch.lag(group);
   const traffic = core.watch.traffic(group);
-  const isShort = group.vector.size <= ACTORS_FEW;
+  const { vector, typeName, engine } = group;
+  const isShort = vector.size <= ACTORS_FEW;
   const status: GroupStatus = {
     id: group.id,
     key: group.key,
     domain: group.domain,
-    type: group.typeName,
-    isKnownType: core.type(group.typeName) !== undefined,
+    type: typeName,
+    isKnownType: core.type(typeName) !== undefined,
     epoch: group.epoch,
     phase: group.phase,
     digest: formatDigest(group.digest()),
-    events: group.vector.total(),
-    vector: isShort ? group.vector.toJSON() : {},
-    pendingBytes: group.engine?.pending.bytes ?? 0,
-    pendingEvents: group.engine?.pending.events ?? 0,
+    events: vector.total(),
+    vector: isShort ? vector.toJSON() : {},
+    pendingBytes: engine?.pending.bytes ?? 0,
+    pendingEvents: engine?.pending.events ?? 0,
     orphanedEvents: traffic.orphaned,
     lagEvents: lag.events,
     lagMs: lag.ms,

@@ -1,4 +1,4 @@
-import type { Writer } from "@coppice/crdt";
+import { Reader, type Writer } from "@coppice/crdt";
 
 /** Bytes of a chunk. A record that is longer gets a chunk of its own. */
 const CHUNK_BYTES = 1 << 18;
@@ -43,10 +43,16 @@ export class ByteArena {
 
   /** A record. Not to be changed, nor kept. */
   at(reference: number): Uint8Array {
+    const reader = this.reader(reference);
+    return reader.raw(reader.left);
+  }
+
+  /** Reads a record in place, which costs much less than a view of it. */
+  reader(reference: number): Reader {
     const chunk = this.#chunks[Math.floor(reference / CHUNK_BYTES)] ?? new Uint8Array(LENGTH_BYTES);
     const start = reference % CHUNK_BYTES;
     const length = (chunk[start] ?? 0) + ((chunk[start + 1] ?? 0) << 8) + ((chunk[start + 2] ?? 0) << 16);
-    return chunk.subarray(start + LENGTH_BYTES, start + LENGTH_BYTES + length);
+    return new Reader(chunk, start + LENGTH_BYTES, start + LENGTH_BYTES + length);
   }
 
   /** A record is not needed any more. */

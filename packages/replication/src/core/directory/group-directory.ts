@@ -37,6 +37,8 @@ export interface Groups {
   nextKey(prefix: string, after: string): string | undefined;
   /** All such keys, in order. */
   keysAfter(prefix: string, after: string): Iterable<string>;
+  /** Read-only views of the groups with those keys. */
+  viewsAfter(prefix: string, after: string): Iterable<GroupView>;
   /** A read-only view of a group, which does not wake a resting one. */
   view(key: string): GroupView | undefined;
   /** Every group; each is woken. */
@@ -73,6 +75,11 @@ export class GroupDirectory implements Groups {
   readonly #numbers = new Map<string, number>();
   /** Made when somebody first selects all below an id, or lists in order. */
   #order: KeyOrder | undefined;
+  /** The catalogue is sorted, so this many of the first rows need no sorting. The key is that of the last of them. */
+  #sortedRows = 0;
+  #sortedKey = "";
+  /** What the keys of the last added group's domain begin with, and its number. */
+  #lastDomain: { readonly start: string; readonly number: number } | undefined;
   #version = 0;
 
   constructor(isInterestedIn: (domain: string) => boolean) {
@@ -112,7 +119,7 @@ export class GroupDirectory implements Groups {
     const awake = this.#awake.get(key);
     if (awake !== undefined) return awake;
     const row = this.#find(key);
-    return row === undefined ? undefined : this.#read(row);
+    return row === undefined ? undefined : this.#read(row, key);
   }
 
   #find(key: string): RowNumber | undefined {
@@ -136,8 +143,8 @@ export class GroupDirectory implements Groups {
 
   *views(): Generator<GroupView> {
     for (const row of this.#rows.taken()) {
-      const awake = this.#awake.size === 0 ? undefined : this.#awake.get(this.#records.key(row));
-      yield awake ?? this.#read(row);
+      const key = this.#records.key(row);
+      yield this.#awake.get(key) ?? this.#read(row, key);
     }
   }
 
@@ -181,8 +188,16 @@ export class GroupDirectory implements Groups {
     return this.#ordered.keysAfter(prefix, after);
   }
 
+  viewsAfter(prefix: string, after: string): Iterable<GroupView> {
+    return this.#ordered.mapAfter(
+      prefix,
+      after,
+      (row, key) => this.#awake.get(key) ?? (this.#rows.has(row, VACANT) ? undefined : this.#read(row, key)),
+    );
+  }
+
   get #ordered(): KeyOrder {
-    return (this.#order ??= new KeyOrder(this.#rows.all(), (row) => this.#records.key(row)));
+    return (this.#order ??= new KeyOrder(this.#rows.all(), (row) => this.#records.key(row), this.#sortedRows));
   }
 
   /** The one object of a group that rests; to be used by whoever changes a group that may have gone to rest meanwhile. */
@@ -193,7 +208,7 @@ export class GroupDirectory implements Groups {
   #wake(row: RowNumber, key: string = this.#records.key(row)): Group {
     const awake = this.#awake.get(key);
     if (awake !== undefined) return awake;
-    const group = this.#dozing.get(key)?.deref() ?? this.#read(row);
+    const group = this.#dozing.get(key)?.deref() ?? this.#read(row, key);
     this.#dozing.delete(key);
     this.#awake.set(key, group);
     if (this.#vacant.delete(row)) {
@@ -203,8 +218,8 @@ export class GroupDirectory implements Groups {
     return group;
   }
 
-  #read(row: RowNumber): Group {
-    const resting = this.#records.read(row, this.#rows.digest(row));
+  #read(row: RowNumber, key: string): Group {
+    const resting = this.#records.read(row, this.#rows.digest(row), key);
     return new Group(this.#rows, row, this.#domainOf(row).name, resting);
   }
 
@@ -252,11 +267,16 @@ export class GroupDirectory implements Groups {
     const row = this.#rows.add(resting, number);
     if (resting.meta.epoch % 2 === 0) this.#rows.set(row, DELETED, true);
     this.#order?.add(row);
+    if (row === this.#sortedRows && resting.key > this.#sortedKey) {
+      this.#sortedRows++;
+      this.#sortedKey = resting.key;
+    }
     return row;
   }
 
   /** What the rows call the domain of a key. All keys of a domain that is not the default one begin alike. */
   #numberOf(key: string): number {
+    if (this.#lastDomain !== undefined && key.startsWith(this.#lastDomain.start)) return this.#lastDomain.number;
     const prefix = key.startsWith("ts") ? key.slice(0, key.indexOf("!", 2)) : "";
     let number = this.#numbers.get(prefix);
     if (number === undefined) {
@@ -266,6 +286,7 @@ export class GroupDirectory implements Groups {
       this.#numbers.set(prefix, number);
       if (isReplicated) this.sums?.add(name, number);
     }
+    if (prefix !== "") this.#lastDomain = { start: `${prefix}!`, number };
     return number;
   }
 
@@ -327,6 +348,7 @@ export class GroupDirectory implements Groups {
       if (this.#dozing.has(this.#records.key(row))) continue;
       this.#vacant.delete(row);
       this.#order?.remove(row);
+      this.#sortedRows = Math.min(this.#sortedRows, row);
       this.#rows.remove(row);
     }
     if (this.#rows.size < rows) this.#rows.trim();

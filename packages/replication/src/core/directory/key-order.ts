@@ -4,14 +4,16 @@ import type { RowNumber } from "./group-rows.ts";
 /** Rows in the order of their keys, so that those below an id are found without looking at all: 4 bytes each. */
 export class KeyOrder {
   readonly #keyOf: (row: RowNumber) => string;
-  #rows = new Uint32Array(0);
+  #rows: Uint32Array;
   /** Rows that are still to be put in their places, all at once. */
   #added: RowNumber[];
   #removals = 0;
 
-  constructor(rows: Iterable<RowNumber>, keyOf: (row: RowNumber) => string) {
+  /** @param sorted how many of the first rows are known to be in order */
+  constructor(rows: Iterable<RowNumber>, keyOf: (row: RowNumber) => string, sorted: number = 0) {
     this.#keyOf = keyOf;
     this.#added = [...rows];
+    this.#rows = new Uint32Array(this.#added.splice(0, sorted));
   }
 
   add(row: RowNumber): void {
@@ -37,14 +39,25 @@ export class KeyOrder {
   }
 
   /** The keys behind `after` that begin with `prefix`. Additions do not prolong it, so a loop that adds rows ends. */
-  *keysAfter(prefix: string, after: string): Generator<string> {
+  keysAfter(prefix: string, after: string): Generator<string> {
+    return this.mapAfter(prefix, after, (_row, key) => key);
+  }
+
+  /** What `read` returns for each of those rows, unless that is undefined. */
+  *mapAfter<Item>(
+    prefix: string,
+    after: string,
+    read: (row: RowNumber, key: string) => Item | undefined,
+  ): Generator<Item> {
     let last = after;
     // A removal shifts the rows and frees a number, so the place is looked up again.
     for (let removals = -1; removals !== this.#removals;) {
       removals = this.#removals;
       const rows = this.below(prefix);
-      for (const row of rows.subarray(lowerBound(rows, (other) => this.#keyOf(other) <= last))) {
-        yield (last = this.#keyOf(row));
+      for (let at = lowerBound(rows, (other) => this.#keyOf(other) <= last); at < rows.length; at++) {
+        const row = rows[at] as number;
+        const item = read(row, (last = this.#keyOf(row)));
+        if (item !== undefined) yield item;
         if (removals !== this.#removals) break;
       }
     }

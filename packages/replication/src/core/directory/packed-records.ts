@@ -1,10 +1,10 @@
-import { Writer } from "@coppice/crdt";
+import { type Reader, Writer } from "@coppice/crdt";
 import type { Digest } from "@coppice/storage";
 import { equals } from "uint8arrays/equals";
 import { groupHash } from "../group/digest.ts";
 import { ByteArena } from "./byte-arena.ts";
 import { copied, roomFor } from "./columns.ts";
-import { RestingCodec, isRecordOf, recordKey } from "./resting-codec.ts";
+import { RestingCodec, isRecordOf } from "./resting-codec.ts";
 import type { RestingGroup, RowNumber } from "./resting-group.ts";
 
 /** How full the table of hashes gets before it doubles. */
@@ -52,12 +52,13 @@ export class PackedRecords {
     this.#repack();
   }
 
-  read(row: RowNumber, digest: Digest): RestingGroup {
-    return this.#codec.decode(this.#record(row), digest);
+  /** @param key that of the row, if the caller has it */
+  read(row: RowNumber, digest: Digest, key?: string): RestingGroup {
+    return this.#codec.decode(this.#reader(row), digest, key);
   }
 
   key(row: RowNumber): string {
-    return recordKey(this.#record(row));
+    return this.#reader(row).string();
   }
 
   hash(row: RowNumber): number {
@@ -65,7 +66,7 @@ export class PackedRecords {
   }
 
   find(key: string): RowNumber | undefined {
-    return this.withHash(groupHash(key)).find((row) => isRecordOf(this.#record(row), key));
+    return this.withHash(groupHash(key)).find((row) => isRecordOf(this.#reader(row), key));
   }
 
   /** The rows of groups whose keys have this hash; mostly one or none. */
@@ -77,6 +78,10 @@ export class PackedRecords {
       if (this.#hashes[row] === hash) rows.push(row);
     }
     return rows;
+  }
+
+  #reader(row: RowNumber): Reader {
+    return this.#arena.reader(this.#references[row] as number);
   }
 
   /** Not to be changed, nor kept. */
@@ -112,7 +117,7 @@ export class PackedRecords {
   #rehash(length: number): void {
     const former = this.#table;
     this.#table = new Uint32Array(length);
-    for (const entry of former) if (entry !== 0) this.#enter(entry - 1);
+    former.forEach((entry) => entry === 0 || this.#enter(entry - 1));
   }
 
   #enter(row: RowNumber): void {

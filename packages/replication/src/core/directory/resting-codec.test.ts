@@ -1,4 +1,4 @@
-import { VersionVector, Writer, hybridTime, parseActor } from "@coppice/crdt";
+import { Reader, VersionVector, Writer, hybridTime, parseActor } from "@coppice/crdt";
 import { expect, test } from "vitest";
 import { emptyMeta } from "./group.ts";
 import { RestingCodec } from "./resting-codec.ts";
@@ -26,7 +26,8 @@ function groupOf(actors: number, isEncoded: boolean): RestingGroup {
 test.each([false, true])("a record keeps more actors than get numbers (from the catalogue: %s)", (isEncoded) => {
   const codec = new RestingCodec();
   const group = groupOf(5000, isEncoded);
-  const rested = (resting: RestingGroup): RestingGroup => codec.decode(codec.encode(resting).take(), [0, 0]);
+  const rested = (resting: RestingGroup): RestingGroup =>
+    codec.decode(new Reader(codec.encode(resting).take()), [0, 0]);
   const { meta, snapshotAt } = rested(rested(group));
   expect([meta.vector.equals(group.meta.vector), meta.frontier, snapshotAt]).toEqual([
     true,

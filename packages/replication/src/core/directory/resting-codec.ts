@@ -69,8 +69,9 @@ class RestingMeta implements GroupMeta {
     const reader = new Reader(this.packed);
     const vector = new VersionVector();
     for (let left = reader.uint(); left > 0; left--) vector.set(this.#actors.read(reader), reader.uint());
-    const frontier = Array.from({ length: reader.uint() }, () => this.#actors.read(reader));
-    return (this.#decoded = { vector, frontier });
+    const frontier: Actor[] = [];
+    for (let left = reader.uint(); left > 0; left--) frontier.push(this.#actors.read(reader));
+    return (this.#decoded = { vector, frontier: frontier.slice() });
   }
 }
 
@@ -123,33 +124,33 @@ export class RestingCodec {
     return number;
   }
 
-  decode(record: Uint8Array, digest: Digest): RestingGroup {
-    const reader = new Reader(record);
-    const key = reader.string();
+  /** @param known the key of the record, which then need not be decoded */
+  decode(reader: Reader, digest: Digest, known?: string): RestingGroup {
+    const end = reader.at + reader.left;
+    const keyBytes = reader.uint();
+    const key = known ?? reader.stringOf(keyBytes);
+    if (known !== undefined) reader.move(reader.at + keyBytes, end);
     const fixed = {
       type: this.#types[reader.uint()] as string,
       epoch: reader.uint(),
       time: reader.uint(),
       digest,
     };
-    const [snapshotAt, snapshotBytes, journalBytes] = [unixMs(fixed.time) + reader.int(), reader.uint(), reader.uint()];
+    const snapshotAt = unixMs(fixed.time) + reader.int();
+    const snapshotBytes = reader.uint();
+    const journalBytes = reader.uint();
     const issued = reader.byte() === 0 ? undefined : { actor: this.#actors.read(reader), seq: reader.uint() };
+    const historyAt = reader.at;
+    reader.move(end, end);
     // A copy: the arena may be left behind meanwhile, and must not be kept alive.
-    const meta = new RestingMeta(key, fixed, reader.raw(reader.left).slice(), this.#actors);
+    const meta = new RestingMeta(key, fixed, reader.copy(historyAt), this.#actors);
     return { key, meta, snapshotAt, snapshotBytes, journalBytes, issued };
   }
 }
 
-/** The key of the group that a record is of. */
-export function recordKey(record: Uint8Array): string {
-  return new Reader(record).string();
-}
-
 /** Whether a record is that of the group with this key. */
-export function isRecordOf(record: Uint8Array, key: string): boolean {
-  const reader = new Reader(record);
+export function isRecordOf(reader: Reader, key: string): boolean {
   if (reader.uint() !== key.length) return false;
-  const start = reader.at;
-  for (let index = 0; index < key.length; index++) if (record[start + index] !== key.charCodeAt(index)) return false;
+  for (let index = 0; index < key.length; index++) if (reader.byte() !== key.charCodeAt(index)) return false;
   return true;
 }

@@ -54,9 +54,11 @@ export function formatDigest(digest: Digest): string {
   return formatLane(digest[0]) + formatLane(digest[1]);
 }
 
+/** `toString(16)` calls into the runtime, and a list formats a digest for each group. */
+const HEX_BYTES = /* @__PURE__ */ Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+
 function formatLane(lane: number): string {
-  // In halves: a number above 2^31 takes the slow way of fractions.
-  return (lane >>> 16).toString(16).padStart(4, "0") + (lane & 0xffff).toString(16).padStart(4, "0");
+  return `${HEX_BYTES[lane >>> 24]}${HEX_BYTES[(lane >>> 16) & 255]}${HEX_BYTES[(lane >>> 8) & 255]}${HEX_BYTES[lane & 255]}`;
 }
 
 /** A new group is looked for several times in a row. */
