@@ -126,6 +126,9 @@ export function encodeUint(value: number): string {
 
 /** Reads an {@link encodeUint} at `at`: the value and where it ends. Throws `CORRUPT`. */
 export function decodeUint(key: string, at: number): { value: number; end: number } {
+  // Most numbers have one digit, and a start reads one for each journal record.
+  const digit = key.charCodeAt(at + 1) - 48;
+  if (key.charCodeAt(at) === 49 && digit >= 0 && digit <= 9) return { value: digit, end: at + 2 };
   const end = at + 1 + HEX.indexOf(key.charAt(at) || "?");
   const value = Number.parseInt(key.slice(at + 1, end), 16);
   if (end <= at + 1 || !Number.isSafeInteger(value) || value < 0 || encodeUint(value) !== key.slice(at, end)) {

@@ -178,6 +178,8 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     let sum = 0;
     const known = this.states.filter;
     const filter = options.prefix === undefined && !known.isComplete ? known : undefined;
+    // The engine lists the journals while it reads the first records. A failure shows in the wait below.
+    if (journalled && !areNone()) journals.ready().catch(() => undefined);
     for await (const page of this.scan(options)) {
       if (journalled && !areNone()) await journals.ready();
       const rows: CatalogueRow[] = [];

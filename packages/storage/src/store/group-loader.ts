@@ -51,9 +51,10 @@ export class GroupLoader {
   keepListed(key: string, { newest, other, seed }: WholeRecords): void {
     const { listed } = this.#environment.reads;
     if (listed.size >= LISTED_MAX) return;
+    const isSame = other === newest.bytes;
     // Each value of an engine has native memory of its own, which the process keeps once it was in use at the same time.
     newest.bytes = blockCopy(newest.bytes);
-    listed.set(key, { newest, other: other && blockCopy(other), seed });
+    listed.set(key, { newest, other: isSame ? newest.bytes : other && blockCopy(other), seed });
   }
 
   load(id: GroupId, key: string, signal: AbortSignal | undefined): Promise<StoredGroup | undefined> {

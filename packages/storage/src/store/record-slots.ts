@@ -1,5 +1,6 @@
+import { equals } from "uint8arrays/equals";
 import type { StorageBackend } from "../backend.ts";
-import { compareAge, epochOf, GroupRecord, recordFault, recordSeed } from "./formats/group-record.ts";
+import { compareAge, epochOf, generationOf, GroupRecord, recordFault, recordSeed } from "./formats/group-record.ts";
 import type { StoreEngine } from "./store-engine.ts";
 import { RECORD_SPACE, recordKey } from "./formats/store-keys.ts";
 
@@ -27,7 +28,11 @@ export function wholeRecords({ key, values }: SlotValues): WholeRecords | undefi
   const second = values[1];
   if (first === undefined || second === undefined) return undefined;
   const seed = recordSeed(key);
-  if (recordFault(first, 0, seed) !== undefined || recordFault(second, 1, seed) !== undefined) return undefined;
+  if (recordFault(first, 0, seed) !== undefined) return undefined;
+  // Before its first snapshot, a group has the same record in both slots.
+  if (generationOf(first) === 0 && equals(first, second))
+    return { newest: new GroupRecord(key, first), other: first, seed };
+  if (recordFault(second, 1, seed) !== undefined) return undefined;
   const newest = compareAge(first, second) > 0 ? first : second;
   const other = newest === first ? second : first;
   return {
