@@ -15,7 +15,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["scale", "a node that knows 100 000 groups: a minute or two"],
   ["peers", "nodes beside y-websocket, Hocuspocus and Loro, which it installs: ten minutes"],
   ["ageing", "old groups and slow links, beside y-websocket, Hocuspocus and automerge-repo: half an hour"],
-  ["editors", "a server's CPU time, memory and pauses with many editors, beside the same systems: four minutes"],
+  ["editors", "a server's CPU time, memory and pauses with many editors, beside the same systems: six minutes"],
   ["pages", "a page's start beside Yjs with y-indexeddb, needs Chromium: a minute"],
   ["growth", "time at three sizes, up to 100 000 groups, a million keys, 250 MB: two minutes"],
   ["traces", "editing histories beside plain Yjs and Automerge, needs --traces PATH: a minute or two"],

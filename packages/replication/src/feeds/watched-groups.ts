@@ -46,6 +46,13 @@ export class WatchedGroups {
     return group === undefined || epochOf(group) % 2 === 0 ? undefined : formatDigest(group.digest());
   }
 
+  /** Begins to load a group. A failure shows when the group is opened. */
+  prefetch(key: string): void {
+    const { groups, table } = this.#driver.core;
+    const group = groups.get(key);
+    if (group?.phase === "stored") table.load(group);
+  }
+
   /** What has changed in a map since it had a digest. Undefined if the events in memory do not show that. */
   changesSince(replica: Replica<unknown, unknown>, digest: string): ReturnType<ValuePaths["changes"]> | undefined {
     const engine = Replica.host(replica).engine();

@@ -12,7 +12,8 @@ const SILENCE_MS = 40_000;
 const QUERY_LENGTH_MAX = 4000;
 const TOKENS_MAX = 16;
 /** Connecting again does not cure these. */
-const FINAL = /^(UNAUTHORIZED|FORBIDDEN|NOT_FOUND|UNKNOWN_TYPE|LIMIT_EXCEEDED|INVALID_.*|.*_NOT_ALLOWED)$/;
+const FINAL =
+  /^(UNAUTHORIZED|FORBIDDEN|NOT_FOUND|UNKNOWN_TYPE|GROUP_DEGRADED|NO_KEY|LIMIT_EXCEEDED|INVALID_.*|.*_NOT_ALLOWED)$/;
 
 export interface Subscriber {
   readonly group: string;

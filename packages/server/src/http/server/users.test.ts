@@ -78,9 +78,18 @@ test(
       }
     }
     const withoutToken = ["/v1/dashboard/links/open", "/v1/dashboard/sessions"];
-    expect(open.toSorted()).toEqual(["/v1/automerge-repo", ...withoutToken, "/v1/groups", "/v1/types", "/v1/watch"]);
+    expect(open.toSorted()).toEqual([
+      "/v1/automerge-repo",
+      ...withoutToken,
+      "/v1/groups",
+      "/v1/types",
+      "/v1/watch",
+      "/v1/watches",
+    ]);
     expect((await call("GET", "/v1/groups", { token })).body).toEqual({ groups: [], next: null });
     for (const id of ["there", "absent"]) {
+      for (const name of ["group", "prefix"])
+        expect(await call("GET", `/v1/watches?${name}=${id}`, { token })).toMatchObject({ status: 403 });
       expect(await (await connect(`${ws}/v1/yjs/${id}`)).closed).toBe("4403 FORBIDDEN");
       const { socket, heard } = await connect(`${ws}/v1/watch`);
       socket.send(JSON.stringify({ watch: id }));

@@ -3,7 +3,11 @@ import { type AnyCrdtType, gCounter, lwwMap, orMap, rowMap, struct } from "@copp
 import { type NodeOptions, type User, createMemoryNetwork } from "@coppice/replication";
 import { memoryStorage, parseGroupId } from "@coppice/storage";
 import { memoryFleet } from "@coppice/storage/fleet";
+import { levelStorage } from "@coppice/storage/level";
 import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import { NodeInternals } from "@coppice/replication/internal";
@@ -155,6 +159,26 @@ test.each(MAPS)(
     expect(whole).not.toHaveBeenCalled();
   },
 );
+
+test("a watch resumes after each of many restarts with one small event", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "coppice-watch-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  let last: Record<string, string> = {};
+  for (let start = 0; start < 6; start++) {
+    const served = await serve({}, { storage: levelStorage(directory) });
+    await put(served, "f/a", `k${start}`, 1);
+    await put(served, "f/a", `k${start - 1}`);
+    const stream = new Stream(served, GROUP, last);
+    last = await gets(
+      stream,
+      start === 0 ? 'value f/a {"k0":1}' : `change f/a k${start - 1}=,k${start}=1`,
+      "ready f/a",
+    );
+    expect(stream.bytes).toBeLessThan(300);
+    await served.gateway.close();
+    await served.node.close();
+  }
+});
 
 test("a slow reader is sent little, and misses no removal", async () => {
   const served = await serve();

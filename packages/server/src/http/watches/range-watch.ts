@@ -14,6 +14,8 @@ import type { Watch, WatchEvent } from "./watch-hub.ts";
 /** A watch keeps a digest for each group, so it counts as one more watcher for this many groups. */
 const GROUPS_PER_PLACE = 1000;
 const SLICE_MS = 5;
+/** Groups that are loaded together. In a fleet, each load of its own would take a round with the database. */
+const READ_AHEAD = 32;
 const DIGEST = /^[0-9a-f]{16}$/;
 /** Connecting again would not cure these, and they concern only one group. */
 const UNREADABLE: ReadonlySet<string> = new Set(["UNKNOWN_TYPE", "GROUP_DEGRADED", "LIMIT_EXCEEDED", "NO_KEY"]);
@@ -191,6 +193,7 @@ export class RangeWatch implements Watch, RangeListener {
   /** Works for one slice of time. A group that changes again goes to the end, so it cannot starve the others. */
   async #sendDue(): Promise<void> {
     const [allowed, endAt] = [this.#allowed, performance.now() + SLICE_MS];
+    if (this.#due.size > 1) this.#readAhead();
     for (const key of this.#due) {
       this.#due.delete(key);
       const isSent = await this.#update(key, allowed);
@@ -201,6 +204,15 @@ export class RangeWatch implements Watch, RangeListener {
     }
     if (this.#phase === "fill" && this.#unsent.size === 0) this.#announce("ready", "live");
     if (this.#due.size > 0) await nextTurn();
+  }
+
+  #readAhead(): void {
+    const { groups } = this.#environment.hub;
+    let left = READ_AHEAD;
+    for (const key of this.#due) {
+      if (left-- === 0) return;
+      if (groups.digestOf(key) !== this.#known.get(key)) groups.prefetch(key);
+    }
   }
 
   /** Returns false if the group must be looked at again. */
