@@ -19,7 +19,7 @@ import { type Served, serve } from "../gateway.test-support.ts";
 const SOON = { interval: 2 };
 const NOTE = yjsDoc({ note: "text" });
 const types = [...builtinTypes, NOTE, automergeDoc()];
-const ROUTES = ["/v1/groups/doc/watch", "/v1/watch", "/v1/yjs/doc"];
+const ROUTES = ["/v1/groups/doc/watch", "/v1/watch", "/v1/watches?group=doc", "/v1/yjs/doc"];
 const KINDS = ["a token", "a sharing link", "a rule in a group", "nothing"];
 const CASES = ROUTES.flatMap((route) => KINDS.map((kind) => [route, kind] as const));
 
@@ -28,7 +28,7 @@ async function listen({ gateway }: Served, route: string, credential: string): P
   const headers = { authorization: `Bearer ${credential}` };
   let text = "";
   const add = (data: unknown): void => void (text += String(data));
-  if (route.endsWith("doc/watch")) {
+  if (route.endsWith("doc/watch") || route.startsWith("/v1/watches")) {
     const request = get(gateway.url + route, { headers }, (stream) =>
       stream.on("data", add).on("close", () => add("ended")),
     );
@@ -109,6 +109,22 @@ test.for(CASES)("%s: the revocation of %s precedes the next write, despite a slo
   await write("secret");
   await resumePolls();
   await expect.poll(received, SOON).toMatch(/secret|ended|FORBIDDEN/);
+  expect(received().includes("secret")).toBe(kind === "nothing");
+});
+
+test.for(KINDS)("a prefix: the revocation of %s precedes the next write, despite a slow poll", async (kind) => {
+  const { b, credential, delayPolls, resumePolls, revoke } = await start(["docs", "a"], kind);
+  const replica = await b.node.open(["docs", "a"], lwwMap());
+  const received = await listen(b, "/v1/watches?prefix=docs/&changes=true", credential);
+  await expect.poll(received, SOON).toContain("ready");
+  await replica.mutate((map) => map.set("early", 1));
+  await expect.poll(received, SOON).toContain("early");
+
+  delayPolls();
+  await revoke();
+  await replica.mutate((map) => map.set("secret", 1));
+  await resumePolls();
+  await expect.poll(received, SOON).toMatch(/secret|ended/);
   expect(received().includes("secret")).toBe(kind === "nothing");
 });
 
