@@ -12,6 +12,7 @@ import { manyGroups } from "./replication/many-groups.ts";
 import { memory } from "./replication/memory.ts";
 import { propagation } from "./replication/propagation.ts";
 import { remoteApply } from "./replication/remote-apply.ts";
+import { roundTrips } from "./replication/round-trips.ts";
 import { runSections } from "./replication/sections.ts";
 
 /** `scale.ts` measures ten times as many. */
@@ -24,6 +25,7 @@ const SECTIONS = new Map<string, () => Promise<Figure[]>>([
   ["remote-apply", remoteApply],
   ["propagation", propagation],
   ["reconnection", reconnection],
+  ["round-trips", roundTrips],
   ["late-joiner", lateJoiner],
   ["many-groups", () => manyGroups(MANY_GROUPS)],
 ]);

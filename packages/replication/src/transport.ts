@@ -15,6 +15,8 @@ export interface Link {
   readonly localAddresses?: readonly string[];
   /** Where this node has dialled the peer, if `addresses` lacks that: a forwarded port, for example. Kept for the next run. */
   readonly dialledAt?: string;
+  /** True if this node has dialled the link. A member then requests its open groups at once. */
+  readonly isDialled?: boolean;
   /** True if the link passes through a relay. */
   readonly isRelayed?: boolean;
 }

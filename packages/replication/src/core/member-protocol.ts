@@ -5,6 +5,7 @@ import type { Link, PeerId } from "../transport.ts";
 import { stealRequests, stealWanted, takeOffers } from "./sync/work-stealing.ts";
 import { choosePeer } from "./sync/catch-up.ts";
 import { DotConflicts } from "./sync/dot-conflicts.ts";
+import { earlyRequests } from "./sync/early-requests.ts";
 import { PeerMeter } from "./peers/peer-meter.ts";
 import { Selectors } from "./peers/selectors.ts";
 import { ChangeLog } from "./directory/change-log.ts";
@@ -402,11 +403,12 @@ export class MemberProtocol implements CoreRole {
   }
 
   begin(peer: Peer): void {
-    const { core, self, antiEntropy } = this.#environment;
+    const { core, self, antiEntropy, table } = this.#environment;
     // What is selected must be known first: see the message `access`.
     if (core.selection.isPartial || peer.isPartial) return;
     // One side is enough: the other answers with what differs.
     if (self > peer.id) antiEntropy.begin(peer);
+    for (const group of earlyRequests(core, peer, table.active)) antiEntropy.request(peer, group);
   }
 
   /** Throws `MALFORMED_FRAME` for the credential of a client. */

@@ -262,6 +262,7 @@ export class LinkTable {
       peer,
       incarnation,
       ...reach,
+      ...(outcome !== undefined && { isDialled: true }),
       ...(isUntold && { dialledAt: remoteAddress }),
       ...(isRelayed && { isRelayed }),
     };

@@ -136,6 +136,7 @@ export class AntiEntropy {
       const groups = this.inSection(section, hash);
       if (groups.length === 0) unknown.push(hash);
       for (const group of groups) {
+        if (this.#responder()?.heard.take(peer, group) === true) continue;
         this.#responder()?.differs(peer, group);
         this.request(peer, group);
       }

@@ -1,6 +1,7 @@
 // The answering side of anti-entropy: sends sketches, lists, and what a peer lacks.
 import { type Dot, VersionVector } from "@coppice/crdt";
 import { type Acknowledgements, encodeEvents, wantedFor } from "./acknowledgements.ts";
+import { HeardRequests } from "./early-requests.ts";
 import { Newcomer } from "./newcomer.ts";
 import { Repairs } from "./repairs.ts";
 import { Responses } from "./responses.ts";
@@ -67,6 +68,7 @@ export class Responder {
   declare readonly summaries: Summaries;
   declare readonly repairs: Repairs;
   readonly newcomer: Newcomer;
+  readonly heard: HeardRequests = new HeardRequests();
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
   readonly #acknowledgements: Acknowledgements;
@@ -108,6 +110,7 @@ export class Responder {
 
   /** A peer's vector of a group in this node's epoch: a request, or the sign that one needs no response any more. */
   onVector(peer: Peer, group: Group, { intent, vector }: Vector): void {
+    if (intent === "ask" && this.#core.peers.members.has(peer.id)) this.heard.add(peer, group);
     if (intent === "ask") this.answer(peer, group, vector);
     else if (this.#responses.cancel(peer, group, vector)) this.#antiEntropy.tell(peer, group, "answer");
   }

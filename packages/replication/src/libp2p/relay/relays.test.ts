@@ -18,7 +18,13 @@ test("two devices link through a relay, and directly once they learn a direct ad
   const [relayed = "", direct = ""] = b.transport.addresses();
   expect(relayed).toBe(`${relay.addresses()[0]}/p2p-circuit/p2p/${b.id}`);
   // A relayed peer is not on this machine, so it is not told loopback addresses.
-  expect(a.linkTo(b)).toEqual({ peer: b.id, incarnation: b.incarnation, addresses: [relayed], isRelayed: true });
+  expect(a.linkTo(b)).toEqual({
+    peer: b.id,
+    incarnation: b.incarnation,
+    addresses: [relayed],
+    isDialled: true,
+    isRelayed: true,
+  });
   await carries(a, b);
 
   a.transport.discovered([direct], "peers");
