@@ -112,6 +112,11 @@ export interface SharedChanges {
   readonly cursor: string;
   /** The groups with accepted parts. */
   readonly keys: readonly string[];
+  /**
+   * Some of those groups as of the new cursor, which saves reading them. A *tail* has no snapshot, and one entry for each of the
+   * group's last positions.
+   */
+  readonly tails?: readonly SharedGroup[];
   /** Notes of one handle keep their order, provided that it awaited each append before the next. */
   readonly notes: readonly SharedNote[];
   /** The announced kinds of kept records, including those that this handle has changed. */

@@ -20,6 +20,12 @@ const MISSING = ["3F000", "42P01", "42703", "42883"];
 /** Errors that the groups of a statement can cause: bad data, memory, limits, locks, timeouts, I/O, triggers and corruption. */
 const OF_STATEMENT = /^(22|23|53200|54|55P03|57014|58|P0|XX)/;
 
+/** Whether PostgreSQL itself has ended a statement for a reason that precedes its commit. */
+export function wasRolledBack(error: unknown): boolean {
+  const { code } = ((error as Error).cause ?? {}) as { code?: unknown };
+  return code === CLAIM_LOST || OF_STATEMENT.test(String(code));
+}
+
 export class Database {
   readonly schema: string;
   readonly #place: PostgresPlace;

@@ -6,11 +6,29 @@ import { type RecordChanges, withRecords } from "./record-changes.ts";
 import type { Joined } from "./schema.ts";
 
 /** These have connections of their own, so that a burst of claims or a large snapshot does not delay replication. */
-const URGENT: ReadonlySet<string> = new Set(["append", "confirm", "follow", "poll", "poll_list", "read_some", "tell"]);
+const URGENT: ReadonlySet<string> = new Set([
+  "append",
+  "confirm",
+  "exchange",
+  "follow",
+  "poll",
+  "poll_list",
+  "poll_tails",
+  "read_some",
+  "tell",
+]);
 /** These may work for long before they send anything. */
 const SLOW: ReadonlySet<string> = new Set(["count_by_domain", "list", "read", "sweep"]);
 /** A commit keeps its locks while it waits for the disk and the standby. So these do not wait, and `confirm` follows them. */
-const UNFLUSHED: ReadonlySet<string> = new Set(["append", "claim", "keep", "remove_kept", "stage", "sweep"]);
+const UNFLUSHED: ReadonlySet<string> = new Set([
+  "append",
+  "claim",
+  "exchange",
+  "keep",
+  "remove_kept",
+  "stage",
+  "sweep",
+]);
 /** Without this setting, these confirm what they have read, as release 0.2.0 needs. */
 const SHARED_WITH_RELEASE: ReadonlySet<string> = new Set(["list", "read", "remove_kept"]);
 const CONFIRMS_ITSELF = " || left(set_config('coppice.confirms', 'on', true), 0)";
@@ -26,8 +44,19 @@ const PLAIN = /^[\w:,{}-]+$/;
 const SWEEP_MS = 60_000;
 const SWEEP_CALLS_MAX = 1000;
 
+interface CallOptions {
+  readonly isSlow?: boolean;
+  readonly confirms?: boolean;
+  readonly lockMs?: number | undefined;
+  readonly records?: RecordChanges | undefined;
+  readonly required?: readonly string[] | undefined;
+  /** The arguments of the function `exchange`, which then runs after the call. Its result is the last column. */
+  readonly exchange?: readonly unknown[] | undefined;
+}
+
 export class Era {
   readonly name: string;
+  readonly hasShortcuts: boolean;
   readonly #database: Database;
   /** An expression that is NULL after a restart: files that were copied after a clean stop have the same row in `era`. */
   readonly #id: string;
@@ -42,7 +71,8 @@ export class Era {
   #appendMs = FAST_COMMIT_MS;
   #confirming: { readonly met: number; readonly done: Promise<void> } | undefined;
 
-  constructor(database: Database, { era, startedAt }: Joined) {
+  constructor(database: Database, { era, startedAt, hasShortcuts }: Joined) {
+    this.hasShortcuts = hasShortcuts;
     this.#database = database;
     this.name = `${era} ${Date.parse(startedAt)}`;
     this.#id = `CASE WHEN pg_postmaster_start_time() = '${startedAt}' THEN '${era.replaceAll(/[^\w-]/g, "")}' END`;
@@ -68,23 +98,12 @@ export class Era {
   async run(
     name: string,
     values: readonly unknown[],
-    {
-      isSlow = false,
-      lockMs,
-      confirms = false,
-      records,
-      required = [],
-    }: {
-      readonly isSlow?: boolean;
-      readonly confirms?: boolean;
-      readonly lockMs?: number | undefined;
-      readonly records?: RecordChanges | undefined;
-      readonly required?: readonly string[] | undefined;
-    },
+    { isSlow = false, lockMs, confirms = false, records, required = [], exchange = [] }: CallOptions,
   ): Promise<Rows> {
     if (this.#ended !== undefined) throw this.#ended;
     // A statement without parameters is one message instead of five, and a server polls all the time.
-    const isInline = name === "poll_list" && values.every((value) => typeof value === "string" && PLAIN.test(value));
+    const isInline =
+      name.startsWith("poll_") && values.every((value) => typeof value === "string" && PLAIN.test(value));
     const list = values.map((value, index) => (isInline ? `'${value as string}'` : `$${index + 1}`));
     // Arguments are evaluated before the function, and the select list after it.
     const limit = lockMs === undefined ? "" : ` || left(set_config('lock_timeout', '${Math.ceil(lockMs)}', true), 0)`;
@@ -95,9 +114,11 @@ export class Era {
     const all = required.length === 0 ? values : [...values, required];
     const call = required.length === 0 ? plain : `${schema}.require_parts(${plain}, $${all.length})`;
     const [clause, further = []] = records === undefined ? [] : withRecords(schema, call, all.length, records);
-    const text = clause === undefined ? `SELECT *${after} FROM ${call} r` : `${clause} SELECT *${after} FROM r`;
+    const places = exchange.map((_, index) => `$${all.length + further.length + index + 1}`);
+    const columns = places.length === 0 ? `*${after}` : `*${after}, ${schema}.exchange(${this.#id}, ${places.join()})`;
+    const text = clause === undefined ? `SELECT ${columns} FROM ${call} r` : `${clause} SELECT ${columns} FROM r`;
     try {
-      const rows = await this.#database.ask(text, isInline ? [] : [...all, ...further], {
+      const rows = await this.#database.ask(text, isInline ? [] : [...all, ...further, ...exchange], {
         isUrgent: URGENT.has(name),
         isSlow,
       });
@@ -109,17 +130,29 @@ export class Era {
     }
   }
 
+  /** Whether the last append was so quick that a poll can wait for the next. */
+  get commitsQuickly(): boolean {
+    return this.#appendMs < FAST_COMMIT_MS;
+  }
+
   /** Returns the heads once the append is durable. That takes one statement, unless others would wait for its locks. */
-  async append(values: readonly unknown[], { lockMs, isContended, records, required }: SharedAppend): Promise<unknown> {
+  async append(
+    values: readonly unknown[],
+    { lockMs, isContended, records, required }: SharedAppend,
+    exchange: CallOptions["exchange"],
+  ): Promise<{ heads: unknown; polled: unknown }> {
     const [met, startedAt] = [this.#met, performance.now()];
     const confirms = this.#appendMs < (isContended === true ? FAST_COMMIT_MS : SLOW_COMMIT_MS);
     try {
-      const [[heads, snapshot] = []] = await this.run("append", values, { lockMs, confirms, records, required });
+      const [row = []] = await this.run("append", values, { lockMs, confirms, records, required, exchange });
+      const [heads, polled] = [row[0], exchange && row.at(-1)];
+      // The poll has the later snapshot, so the commit also confirms the tails.
+      const snapshot = typeof polled === "string" ? polled.split("\t", 1)[0] : row[1];
       const hasWritten =
         heads !== null || records?.changes.some(({ body, part }) => body && part === undefined) === true;
       if (confirms && hasWritten) this.#note(met, snapshot as string);
       else await this.owe().confirm();
-      return heads;
+      return { heads, polled };
     } finally {
       this.#appendMs = performance.now() - startedAt;
     }

@@ -4,7 +4,8 @@ import { StorageError } from "../../error.ts";
 import type { Interest } from "../interest.ts";
 import type { SharedChanges } from "../shared-journal.ts";
 import type { Era } from "./era.ts";
-import { arrayOf, decodeNotes, wordsOf } from "./values.ts";
+import type { Exchanges } from "./exchanges.ts";
+import { arrayOf, decodeNotes, decodeTails, wordsOf } from "./values.ts";
 
 export class Feed {
   /** Marks this handle's rows in the feed. */
@@ -14,25 +15,38 @@ export class Feed {
   #listedIn: Era | undefined;
 
   /** A cursor is a snapshot of PostgreSQL, and the number of sweeps of the feed before it. */
-  async poll(era: Era, cursor: string | undefined, interest: Interest | undefined): Promise<SharedChanges> {
+  async poll(
+    era: Era,
+    exchanges: Exchanges,
+    cursor: string | undefined,
+    interest: Interest | undefined,
+  ): Promise<SharedChanges> {
     const [since, sweptThen] = wordsOf(cursor);
-    const [taken, swept, keys, kinds, notes] =
+    const [taken, swept, keys, kinds, notes, encodedTails] =
       interest === undefined
         ? ((await era.call("poll", this.me, since))[0] ?? [])
-        : await this.#pollList(era, since, interest);
+        : await this.#pollList(era, exchanges, since, interest);
+    const tails = decodeTails(encodedTails, (xid) => era.isDurable(xid));
+    if (tails.some(({ isUnconfirmed }) => isUnconfirmed)) era.owe();
     return {
       cursor: `${taken as string} ${Number(swept)}`,
       hasGap: cursor === undefined || Number(swept) > Number(sweptThen) + 1,
       keys: wordsOf(keys),
       kinds: wordsOf(kinds),
       notes: decodeNotes(typeof notes === "string" ? Buffer.from(notes, "base64") : notes),
+      ...(tails.length > 0 && { tails }),
     };
   }
 
-  async #pollList(era: Era, since: string | undefined, interest: Interest): Promise<readonly string[]> {
+  async #pollList(
+    era: Era,
+    exchanges: Exchanges,
+    since: string | undefined,
+    interest: Interest,
+  ): Promise<readonly string[]> {
     for (let tries = 0; tries < 2; tries++) {
       if (this.#listedIn !== era || interest.changed.size > 0) await this.#register(era, interest);
-      const result = await era.value("poll_list", this.me, since, this.#list, arrayOf([...interest.lengths]));
+      const result = await exchanges.poll([this.me, since, this.#list, arrayOf([...interest.lengths])]);
       if (typeof result === "string") return result.split("\t");
       this.#listedIn = undefined;
     }

@@ -7,9 +7,12 @@ import { StorageError } from "../../error.ts";
 import { decodeGroupKey, domainOf } from "../../group-id.ts";
 import type { Interest } from "../interest.ts";
 import type * as Shared from "../shared-journal.ts";
+import { ClaimBatches } from "./claim-batches.ts";
 import { Database } from "./database.ts";
 import { Era } from "./era.ts";
+import { Exchanges } from "./exchanges.ts";
 import { Feed } from "./feed.ts";
+import type { Joined } from "./schema.ts";
 import { arrayOf, asBuffer, asBytes, encodeClaims, encodeNotes, groupsOf, rowOf, slices, wordsOf } from "./values.ts";
 
 export interface PostgresFleetOptions extends Pick<PostgresOptions, "timeoutMs" | "password"> {
@@ -54,13 +57,21 @@ interface SnapshotPart {
   readonly body: Buffer;
 }
 
+/** What a handle has for the length of one era. */
+interface Session {
+  readonly id: string;
+  readonly era: Era;
+  readonly exchanges: Exchanges;
+  readonly claims: ClaimBatches;
+}
+
 class PostgresJournal implements Shared.SharedJournal {
   readonly name: string;
   readonly #place: PostgresPlace;
   readonly #create: boolean;
   readonly #feed = new Feed();
   #database: Database | undefined;
-  #joined: { readonly id: string; readonly era: Era } | undefined;
+  #joined: Session | undefined;
 
   constructor(place: PostgresPlace, create: boolean) {
     this.name = place.name;
@@ -75,7 +86,7 @@ class PostgresJournal implements Shared.SharedJournal {
     const database = (this.#database = new Database(this.#place));
     try {
       const joined = await database.join(this.#create, signal);
-      this.#joined = { id: joined.id, era: new Era(database, joined) };
+      this.#enter(database, joined);
       return { id: joined.id };
     } catch (error) {
       await this.close();
@@ -89,7 +100,12 @@ class PostgresJournal implements Shared.SharedJournal {
     const joined = await database.join(false);
     if (joined.id !== id)
       throw new StorageError("IO", `${this.name} holds another fleet now: restore this one, or restart the server`);
-    if (database === this.#database) this.#joined = { id, era: new Era(database, joined) };
+    if (database === this.#database) this.#enter(database, joined);
+  }
+
+  #enter(database: Database, joined: Joined): void {
+    const era = new Era(database, joined);
+    this.#joined = { id: joined.id, era, exchanges: new Exchanges(era, this.#feed.me), claims: new ClaimBatches(era) };
   }
 
   async close(): Promise<void> {
@@ -103,9 +119,13 @@ class PostgresJournal implements Shared.SharedJournal {
   }
 
   /** A method with several statements reads this once, so that all of them run in the same era. */
-  get #era(): Era {
+  get #session(): Session {
     if (this.#joined === undefined) throw this.#notOpen();
-    return this.#joined.era;
+    return this.#joined;
+  }
+
+  get #era(): Era {
+    return this.#session.era;
   }
 
   #notOpen(): StorageError {
@@ -123,16 +143,11 @@ class PostgresJournal implements Shared.SharedJournal {
     return value;
   }
 
-  async append({
-    parts = [],
-    notes = [],
-    claims = [],
-    ...options
-  }: Shared.SharedAppend): Promise<ReadonlyMap<string, number>> {
-    const [era, { me }] = [this.#era, this.#feed];
-    if (parts.length + claims.length === 0 && notes.length > 0 && options.records === undefined) {
-      const keys = arrayOf(notes.map(({ key }) => key));
-      await era.call("tell", me, keys, ...slices(notes.map((note) => encodeNotes([note]))));
+  async append(append: Shared.SharedAppend): Promise<ReadonlyMap<string, number>> {
+    const { parts = [], notes = [], claims = [], records } = append;
+    const [{ era, exchanges }, { me }] = [this.#session, this.#feed];
+    if (parts.length + claims.length === 0 && notes.length > 0 && records === undefined) {
+      await exchanges.tell(notes);
       return new Map();
     }
     const imported = parts.map(({ key, snapshot }) => snapshot && partsOf(key, snapshot));
@@ -144,7 +159,7 @@ class PostgresJournal implements Shared.SharedJournal {
     const rows = [parts.map(({ key }) => key), parts.map(({ type }) => type), parts.map(({ epoch }) => epoch)];
     const ids = imported.map((list) => list?.[0]?.id);
     const rest = [starts, lengths, ids, bytes, encodeNotes(notes), encodeClaims(claims)];
-    const words = wordsOf(await era.append([me, ...rows, ...rest], options));
+    const words = wordsOf(await exchanges.append([me, ...rows, ...rest], append));
     const heads = new Map<string, number>();
     for (let at = 0; at < words.length; at += 2) heads.set(words[at] ?? "", Number(words[at + 1]));
     return heads;
@@ -164,7 +179,8 @@ class PostgresJournal implements Shared.SharedJournal {
   }
 
   async poll(cursor: string | undefined, interest?: Interest): Promise<Shared.SharedChanges> {
-    return await this.#feed.poll(this.#era, cursor, interest);
+    const { era, exchanges } = this.#session;
+    return await this.#feed.poll(era, exchanges, cursor, interest);
   }
 
   async read(reads: readonly Shared.SharedRead[], bytesMax?: number): Promise<readonly Shared.SharedGroup[]> {
@@ -223,17 +239,12 @@ class PostgresJournal implements Shared.SharedJournal {
     return (await this.#durably("remove_kept", kind, name, options.announce === true)) === true;
   }
 
-  async claim({ kind, name, owner, lifetimeMs }: Shared.SharedClaim): Promise<Shared.ClaimAnswer> {
-    const era = this.#era;
-    const [[isClaimed, body] = []] = await era.call("claim", kind, name, owner, lifetimeMs);
-    if (isClaimed === true) return "claimed";
-    if (body === null) return "busy";
-    await era.owe().confirm();
-    return asBytes(body);
+  async claim(claim: Shared.SharedClaim): Promise<Shared.ClaimAnswer> {
+    return await this.#session.claims.claim(claim);
   }
 
-  async release({ kind, name, owner }: Omit<Shared.SharedClaim, "lifetimeMs">): Promise<void> {
-    await this.#era.call("release", kind, name, owner);
+  async release(claim: Omit<Shared.SharedClaim, "lifetimeMs">): Promise<void> {
+    await this.#session.claims.release(claim);
   }
 }
 

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { Client } from "pg";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   type Cluster,
   freePort,
@@ -66,6 +66,29 @@ async function session(statements: string): Promise<Client> {
   await client.query(statements);
   return client;
 }
+
+/** A handle that follows the groups `x` and `y`. */
+async function following(schema: string, address?: string) {
+  const [journal, interest] = [await opened(schema, address), new Interest()];
+  for (const key of ["x", "y"]) interest.set(key, false, true);
+  let { cursor } = await journal.poll(undefined, interest);
+  const poll = async () => {
+    const changes = await journal.poll(cursor, interest);
+    cursor = changes.cursor;
+    return changes;
+  };
+  return { journal, poll };
+}
+
+/** Stops the clock, so that every commit counts as quick and no exchange as late. Returns the spy of all statements. */
+function stopClock() {
+  const statements = vi.spyOn(Client.prototype, "query");
+  vi.useFakeTimers({ toFake: ["performance", "setTimeout", "clearTimeout"] });
+  onTestFinished(() => void (vi.useRealTimers(), statements.mockRestore()));
+  return statements;
+}
+
+const notes = (...keys: string[]) => ({ notes: keys.map((key) => ({ key, body: Uint8Array.of(7) })) });
 
 describe.skipIf(!hasPostgres)("a fleet in PostgreSQL (needs its programs)", () => {
   beforeAll(async () => void (cluster = await startCluster()));
@@ -160,6 +183,69 @@ describe.skipIf(!hasPostgres)("a fleet in PostgreSQL (needs its programs)", () =
     expect(await heard()).toEqual(["p!1", ",p!1"]);
     await sql("TRUNCATE chosen.interests");
     expect(await heard()).toEqual(["p!1", ",p!1"]);
+  });
+
+  it("a poll, notes and an append of one turn are one statement, which also reads and confirms", async () => {
+    const statements = stopClock();
+    const [a, b] = [await following("shared"), await following("shared")];
+    const write = ({ journal }: typeof a, byte: number) =>
+      journal.append({ parts: [{ ...part("x"), entry: Uint8Array.of(byte) }] });
+    await write(a, 1);
+    await a.poll();
+    await write(b, 2);
+    await b.journal.append({ parts: [{ ...part("y"), entry: new Uint8Array(100_000) }, part("z")] });
+    statements.mockClear();
+    const [changes, , heads] = await Promise.all([a.poll(), a.journal.append(notes("x", "z")), write(a, 3)]);
+    await a.journal.confirm?.();
+    expect([statements.mock.calls.length, heads.get("x"), changes.keys.toSorted()]).toEqual([1, 3, ["x", "y"]]);
+    expect(changes.tails).toMatchObject([{ key: "x", head: 3, entries: [Uint8Array.of(2), Uint8Array.of(3)] }]);
+    expect(await b.poll()).toMatchObject({ notes: [{ key: "x" }], tails: [{ head: 3, isUnconfirmed: true }] });
+  });
+
+  it.each(["fails", "hangs"])("a poll succeeds and notes arrive once if the append beside them %s", async (way) => {
+    stopClock();
+    const [a, b] = [await following(way), await following(way)];
+    await a.journal.append({ parts: [part("x")] });
+    await b.journal.append({ parts: [part("y")] });
+    const locker = await session(`BEGIN; SELECT FROM ${way}.groups WHERE key = 'x' FOR UPDATE`);
+    const polled = a.poll();
+    const told = a.journal.append(notes("x")).catch(() => {});
+    const appended = a.journal
+      .append({ parts: [part("x")], lockMs: way === "fails" ? 1 : 0 })
+      .then(() => "stored", String);
+    if (way === "hangs") await vi.advanceTimersByTimeAsync(1000);
+    expect((await polled).keys).toEqual(["y"]);
+    await told;
+    await locker.query("COMMIT");
+    expect(await appended).toContain(way === "fails" ? "lock timeout" : "stored");
+    expect((await b.poll()).notes).toHaveLength(1);
+  });
+
+  it("concurrent claims share a statement, as do their releases", async () => {
+    const statements = stopClock();
+    const journal = await opened("batched");
+    const claim = (name: string, owner = "a") => ({ kind: "lock", name, owner, lifetimeMs: 60_000 });
+    const free = ["p", 'q"', "r"].map((name) => claim(name));
+    await journal.claim(claim("held", "b"));
+    statements.mockClear();
+    expect(await Promise.all(free.map((each) => journal.claim(each)))).toEqual(free.map(() => "claimed"));
+    await Promise.all([...free, claim("held")].map((each) => journal.release(each)));
+    expect(statements).toHaveBeenCalledTimes(2);
+    const rivals = [claim("held"), claim("p", "c"), claim("p", "d")];
+    const [held, ...answers] = await Promise.all(rivals.map((each) => journal.claim(each)));
+    expect([held, new Set(answers)]).toEqual(["busy", new Set(["busy", "claimed"])]);
+  });
+
+  it("a role that cannot add functions to the schema of release 0.3.0 works without them", async () => {
+    const writer = await opened("plain");
+    await sql(`DROP FUNCTION plain.exchange, plain.poll_tails, plain.claim_free, plain.release_all; CREATE ROLE plain;
+      GRANT USAGE ON SCHEMA plain TO plain; GRANT ALL ON ALL TABLES IN SCHEMA plain TO plain`);
+    const { journal, poll } = await following("plain", `${cluster.address}&options=-c%20role%3Dplain`);
+    await writer.append({ parts: [part("x")] });
+    const claims = ["p", "q"].map((name) => journal.claim({ kind: "lock", name, owner: "a", lifetimeMs: 9 }));
+    expect(await Promise.all([poll(), ...claims])).toMatchObject([{ keys: ["x"] }, "claimed", "claimed"]);
+    await opened("plain");
+    expect(await count("pg_proc WHERE oid = to_regproc('plain.exchange')")).toBe(1);
   });
 
   it("a bounded read defers the largest groups, and tells what is not confirmed", async () => {

@@ -4,7 +4,8 @@ import type { Connection } from "../../backends/postgres/connection.ts";
 import type { PostgresPlace } from "../../backends/postgres/options.ts";
 import { StorageError } from "../../error.ts";
 import { createAdditions } from "./additions.ts";
-import { createFunctions } from "./functions.ts";
+import { WITHOUT_FLUSH, createFunctions } from "./functions.ts";
+import { SHORTCUTS, createShortcuts } from "./shortcuts.ts";
 import { SCHEMA_VERSION, createTables } from "./tables.ts";
 
 /** `pg_current_snapshot` and `gen_random_uuid` came with version 13. */
@@ -18,6 +19,8 @@ export interface Joined {
   readonly era: string;
   /** When the database server was started, in ISO 8601. */
   readonly startedAt: string;
+  /** Whether this role can call the functions of `shortcuts.ts`. */
+  readonly hasShortcuts: boolean;
 }
 
 /** Rejects with `INVALID_OPTIONS` or `UNSUPPORTED_FORMAT`. */
@@ -55,10 +58,28 @@ export async function joinFleet(
       throw refuse('this release adds to the schema: run "coppice check --fleet" once as its owner');
     });
   }
-  const [[era, startedAt] = []] = await connection.ask(
-    `SELECT ${schema}.join_era(), to_json(pg_postmaster_start_time())`,
+  await connection.execute(addShortcuts(schema));
+  const [[era, startedAt, hasShortcuts] = []] = await connection.ask(
+    `SELECT ${schema}.join_era(), to_json(pg_postmaster_start_time()), ${canCallShortcuts(schema)}`,
   );
-  return { id, era, startedAt } as Joined;
+  return { id, era, startedAt, hasShortcuts } as Joined;
+}
+
+function canCallShortcuts(schema: string): string {
+  return `(SELECT count(*) = ${SHORTCUTS.length} FROM pg_proc WHERE pronamespace = '${schema}'::regnamespace
+    AND proname IN ('${SHORTCUTS.join("', '")}') AND has_function_privilege(oid, 'EXECUTE'))`;
+}
+
+/** Locks no table. A role that may not create functions continues without them. */
+function addShortcuts(schema: string): string {
+  return `DO $add$ BEGIN
+    IF ${canCallShortcuts(schema)} THEN RETURN; END IF;
+    PERFORM pg_advisory_xact_lock(hashtextextended('coppice fleet ${schema}', 0));
+    IF ${canCallShortcuts(schema)} THEN RETURN; END IF;
+    ${WITHOUT_FLUSH}
+    ${createShortcuts(schema)}
+  EXCEPTION WHEN insufficient_privilege THEN NULL;
+  END $add$`;
 }
 
 /** A restore of a dump adds the primary key of a table after its rows. */

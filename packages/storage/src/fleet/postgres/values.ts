@@ -64,6 +64,17 @@ export function rowOf(row: readonly unknown[]): SharedRow {
   return { key: row[0], type: row[1], epoch: row[2], head: row[3], base: row[4], cut: row[5] } as SharedRow;
 }
 
+/** The last field of the result of `poll_tails`. */
+export function decodeTails(json: unknown, isDurable: (xid: number) => boolean): SharedGroup[] {
+  if (typeof json !== "string") return [];
+  return (JSON.parse(json) as Rows).map((row) => {
+    const entries = (row[7] as string[]).map((entry) => asBytes(Buffer.from(entry, "base64")));
+    // The append in the same statement is durable by now.
+    const isUnconfirmed = row[6] !== null && !isDurable(Number(row[6]));
+    return Object.assign(rowOf(row), { snapshot: undefined, entries, isUnconfirmed });
+  });
+}
+
 /** `read` returns one row for each part of a snapshot and for each entry, or one for a group that has neither. */
 export function groupsOf(rows: Rows, isDurable: (xid: number) => boolean): SharedGroup[] {
   const groups = new Map<
