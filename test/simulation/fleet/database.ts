@@ -95,6 +95,18 @@ export class Database {
   }
 }
 
+/** Two entries are enough for some reads, and too few for others. */
+async function withTails(changes: SharedChanges, journal: SharedJournal): Promise<SharedChanges> {
+  const groups = await journal.read([...new Set(changes.keys)].map((key) => ({ key, after: -1 })));
+  const tails = groups.map((group) => ({
+    ...group,
+    snapshot: undefined,
+    entries: group.entries.slice(-2),
+    isUnconfirmed: true,
+  }));
+  return { ...changes, tails };
+}
+
 /** What one server has of the database. */
 export class Connection {
   readonly journal: SharedJournal;
@@ -122,7 +134,7 @@ export class Connection {
         if (typeof answer !== "string") await database.confirm(inner);
         return answer;
       },
-      poll: (cursor) => inner.poll(undefined).then(() => database.poll(this, cursor)),
+      poll: (cursor) => inner.poll(undefined).then(() => withTails(database.poll(this, cursor), inner)),
     };
     this.journal = new Proxy(inner, {
       get: (target, name) => {

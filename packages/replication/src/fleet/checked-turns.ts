@@ -6,7 +6,7 @@ export const TURN_MS = 5000;
 
 export interface CheckedTurnsEnvironment {
   /** See `Claims.lock`. */
-  lock(key: string, undo: () => boolean): Promise<() => Promise<void>>;
+  lock(keys: readonly string[], undo: () => boolean): Promise<() => Promise<void>>;
   /** Brings a group up to date. */
   find(key: string): Promise<void>;
   /** Resolves once all writes made so far are committed. */
@@ -23,10 +23,10 @@ interface Writer {
 
 interface Turn {
   readonly keys: readonly string[];
-  readonly releases: (() => Promise<void>)[];
   readonly writes: Promise<void>[];
   readonly begun: Writer[];
   locked?: Promise<void>;
+  release?: () => Promise<void>;
   isLost: boolean;
 }
 
@@ -43,7 +43,7 @@ export class CheckedTurns {
     // All servers lock in the same order.
     const sorted = keys.toSorted();
     const name = sorted.join(" ");
-    const turn = this.#open.get(name) ?? { keys: sorted, releases: [], writes: [], begun: [], isLost: false };
+    const turn = this.#open.get(name) ?? { keys: sorted, writes: [], begun: [], isLost: false };
     this.#open.set(name, turn);
     if (turn.writes.push(this.#write(turn, writer)) === 1) void this.#end(name, turn);
   }
@@ -53,7 +53,7 @@ export class CheckedTurns {
       turn.isLost = true;
       return !turn.begun.map((writer) => writer.undo?.() === true).includes(false);
     };
-    for (const key of turn.keys) turn.releases.push(await this.#environment.lock(key, undo));
+    turn.release = await this.#environment.lock(turn.keys, undo);
   }
 
   async #write(turn: Turn, writer: Writer): Promise<void> {
@@ -75,6 +75,6 @@ export class CheckedTurns {
     if (turn.begun.length > 0) await this.#environment.committed().catch(() => {});
     this.#open.delete(name);
     await Promise.all(turn.writes);
-    await Promise.allSettled(turn.releases.map((release) => release()));
+    await turn.release?.().catch(() => {});
   }
 }

@@ -100,39 +100,69 @@ export class Claims {
     if (this.#held.delete(held)) await this.#release(held.claim);
   }
 
-  /** See `Fleet.lock`. `committed` resolves once all writes made so far are. */
+  /** See `Fleet.lock`. `keys` must be sorted. `committed` resolves once all writes made so far are. */
   async lock(
-    name: string,
+    keys: readonly string[],
     signal: AbortSignal | undefined,
     committed: () => Promise<unknown>,
     lifetimeMs: number = CLAIM_MS,
     undo?: () => boolean,
   ): Promise<() => Promise<void>> {
-    const claim = { ...newClaim("lock", bytesToHex(sha256(utf8ToBytes(name))).slice(0, 32)), lifetimeMs };
     const expiresAt = performance.now() + lifetimeMs;
-    const former = this.#turns.get(name);
+    const former = Promise.all(keys.flatMap((key) => this.#turns.get(key) ?? []));
     let pass = (): void => {};
     const turn = Promise.all([former, new Promise<void>((resolve) => (pass = resolve))]).then(() => {
-      if (this.#turns.get(name) === turn) this.#turns.delete(name);
+      for (const key of keys) if (this.#turns.get(key) === turn) this.#turns.delete(key);
     });
-    this.#turns.set(name, turn);
+    for (const key of keys) this.#turns.set(key, turn);
+    const locks: Held[] = [];
+    const take = async (key: string, waitMs: number): Promise<Held | undefined> => {
+      const claim = { ...newClaim("lock", bytesToHex(sha256(utf8ToBytes(key))).slice(0, 32)), lifetimeMs };
+      if ((await this.#claim(claim, waitMs, signal)) === "busy") return undefined;
+      const held = Object.assign(this.#hold(claim, key, expiresAt), { undo });
+      locks.push(held);
+      return held;
+    };
     try {
-      if (former !== undefined) await abortable(former, signal);
-      await this.#claim(claim, Number.POSITIVE_INFINITY, signal);
+      await abortable(former, signal);
+      await this.#takeInOrder(keys, take);
     } catch (error) {
-      pass();
+      void this.#unlock(locks).then(pass);
       throw error;
     }
-    const held = this.#hold(claim, name, expiresAt);
-    held.undo = undo;
-    return async () => {
-      await committed();
-      this.#gone.delete(held);
-      if (!this.#held.delete(held)) return;
-      await Promise.allSettled(this.#appends);
-      await this.#release(claim);
-      pass();
-    };
+    return () =>
+      committed()
+        .then(() => this.#unlock(locks))
+        .then(pass);
+  }
+
+  /**
+   * Tries all locks at once, which the journal can do in one statement. To avoid a deadlock, a server waits for a busy lock only
+   * while it holds no later one.
+   */
+  async #takeInOrder(
+    keys: readonly string[],
+    take: (key: string, waitMs: number) => Promise<Held | undefined>,
+  ): Promise<void> {
+    for (let left = keys; left.length > 0;) {
+      const attempts = left.map((key) => take(key, 0));
+      // After a failure, the caller must know every lock that was taken.
+      await Promise.allSettled(attempts);
+      const taken = await Promise.all(attempts);
+      const at = taken.indexOf(undefined);
+      const busy = left[at];
+      if (busy === undefined) return;
+      await this.#unlock(taken.slice(at).filter((held) => held !== undefined));
+      await take(busy, Number.POSITIVE_INFINITY);
+      left = left.slice(at + 1);
+    }
+  }
+
+  async #unlock(locks: readonly Held[]): Promise<void> {
+    for (const held of locks) this.#gone.delete(held);
+    const own = locks.filter((held) => this.#held.delete(held));
+    if (own.length > 0) await Promise.allSettled(this.#appends);
+    await Promise.all(own.map(({ claim }) => this.#release(claim)));
   }
 
   /** Takes a name from whichever server has it. The claim has expired from the start, so that the next server can do the same. */

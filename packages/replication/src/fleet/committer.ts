@@ -12,7 +12,6 @@ import { encodeSuperseded } from "@coppice/storage/fleet";
 import { decodeRuns } from "../core/events/run.ts";
 import type { Superseded } from "../core/lifecycle/commit-pipeline.ts";
 import { decodeReceipt } from "../member/receipts.ts";
-import { clientsOf } from "../serving/protocol.ts";
 import { Appender, type Backlog } from "./appender.ts";
 import type { Claims } from "./claims.ts";
 import type { ClientClaims } from "./client-claims.ts";
@@ -117,10 +116,13 @@ export class Committer {
       // A program that awaits each write before the next would only be slowed down.
       this.#nextAppendAt = size > 1 ? performance.now() + APPEND_INTERVAL_MS : 0;
     }
+    const revocations = size > 0 ? this.#environment.beforeAppend() : undefined;
     // A write must not overtake the recheck that was requested before it.
     if (size > 0) await this.#repeat(() => this.#notes.sendRechecks());
     await this.#repeat(() => this.#appender.drain(backlog));
-    if (size > 0) await this.#applyRevocations(backlog);
+    // The core passes the writes on to clients when the commit ends.
+    await revocations;
+    if (this.#follower.suspects.size > 0) await this.#repeat(() => this.#appender.drain(backlog));
     if (size > 0) this.#rounds.resume();
     for (const { held } of receipts) void this.#claims.free(held);
     const { superseded } = this.#follower.intake;
@@ -132,13 +134,6 @@ export class Committer {
     }
     if (this.compactor.isFull) await this.compactor.done();
     for (const state of superseded) await this.#keep(state).then(() => superseded.delete(state));
-  }
-
-  /** The core passes the writes on to clients when the commit ends. If the wait is given up, they have been disconnected. */
-  async #applyRevocations(backlog: Backlog): Promise<void> {
-    if ((clientsOf(this.#environment.core)?.linked.size ?? 0) === 0) return;
-    await this.#environment.applyRevocations();
-    if (this.#follower.suspects.size > 0) await this.#repeat(() => this.#appender.drain(backlog));
   }
 
   #backlogOf(commit: GroupCommit): Backlog {

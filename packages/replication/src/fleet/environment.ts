@@ -29,8 +29,11 @@ export interface FleetEnvironment {
   wake(): void;
   /** Call between reading writes and showing them to users; see `Polls`. */
   pollForUsers(): Promise<void> | undefined;
-  /** See `Fleet.applyRevocations`. */
-  applyRevocations(): Promise<boolean>;
+  /**
+   * Begins a round if one is needed soon, so that the journal can send its poll and notes with the append. The result resolves
+   * once clients may get the writes made so far, or have been disconnected.
+   */
+  beforeAppend(): Promise<unknown> | undefined;
   /** Disconnects all users. */
   interrupt(): void;
   /** Ends this server. */

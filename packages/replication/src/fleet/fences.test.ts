@@ -163,8 +163,8 @@ test("a transaction fails in all its groups if both servers have deleted one of 
   );
   await stalled;
   const deletion = a.delete(STOCK);
-  await b.delete(STOCK);
   await expect.poll(() => a.group(STOCK)?.phase, SOON).toBe("deleted");
+  await b.delete(STOCK);
   lab.resume();
   await deletion;
   expect(await own).toContain("does not count");

@@ -15,7 +15,7 @@ import { CheckedTurns, TURN_MS } from "./checked-turns.ts";
 import { Claims } from "./claims.ts";
 import { ClientClaims } from "./client-claims.ts";
 import { Committer } from "./committer.ts";
-import { type FleetCounts, type FleetEnvironment, isFatal, pause, unreachable } from "./environment.ts";
+import { type FleetCounts, type FleetEnvironment, unreachable } from "./environment.ts";
 import { Eras } from "./eras.ts";
 import { FleetClients } from "./fleet-clients.ts";
 import type { FleetStore } from "./fleet-store.ts";
@@ -24,12 +24,12 @@ import { GroupReader } from "./group-reader.ts";
 import { Health } from "./health.ts";
 import { Notes } from "./notes.ts";
 import { Polls } from "./polls.ts";
+import { RevocationWaits } from "./revocation-waits.ts";
 import { Rounds } from "./rounds.ts";
 import { Ties } from "./ties.ts";
 
 /** How long `close` waits for a database that does not answer. */
 const CLOSE_MS = 10_000;
-const POLL_RETRY_MS = 100;
 const SHARE = "share";
 
 export class FleetServer implements Fleet {
@@ -42,6 +42,7 @@ export class FleetServer implements Fleet {
   readonly #driver: Driver;
   readonly #polls: Polls;
   readonly #rounds: Rounds;
+  readonly #revocations: RevocationWaits;
   readonly #claims: Claims;
   readonly #clientClaims: ClientClaims;
   readonly #lost = new AbortController();
@@ -50,7 +51,7 @@ export class FleetServer implements Fleet {
   readonly #eras: Eras;
   readonly #ties: Ties;
   readonly #turns: CheckedTurns = new CheckedTurns({
-    lock: (key, undo) => this.#claims.lock(key, undefined, () => this.#driver.committed(), TURN_MS, undo),
+    lock: (keys, undo) => this.#claims.lock(keys, undefined, () => this.#driver.committed(), TURN_MS, undo),
     // A group that cannot be read refuses its writers by itself.
     find: (key) =>
       this.lookUp(key, false, undefined).catch((error: unknown) => {
@@ -70,8 +71,6 @@ export class FleetServer implements Fleet {
     evictions: 0,
     rollbacks: 0,
   };
-  /** Those who wait in `applyRevocations`. */
-  readonly #applying = new Set<(isApplied: boolean) => void>();
   #closeTimer: ReturnType<typeof setTimeout> | undefined;
   #isFound = false;
 
@@ -93,7 +92,7 @@ export class FleetServer implements Fleet {
       counts: this.#counts,
       ended: this.#ended.signal,
       pollForUsers: () => (this.#polls.hasListeners ? this.#polls.next() : undefined),
-      applyRevocations: () => this.applyRevocations(),
+      beforeAppend: () => this.#beforeAppend(),
       interrupt: () => this.#interrupt(),
       lose: (cause) => this.#lose(cause),
       now: options.now,
@@ -110,9 +109,11 @@ export class FleetServer implements Fleet {
         this.clients.begin();
         this.#clientClaims.begin();
         this.notes.begin();
+        this.#revocations.begin();
       },
       clientPrefixes: () => this.clients.wanted(),
     });
+    this.#revocations = new RevocationWaits(environment, this.#polls, this.#rounds);
     this.clients = new FleetClients(environment, this.follower, this.#rounds, this.notes, (...turn) =>
       this.#clientTurn(...turn),
     );
@@ -203,32 +204,19 @@ export class FleetServer implements Fleet {
     return this.#polls.onKept(kind, fn);
   }
 
-  applyRevocations(): Promise<boolean> {
-    if (this.isStalled || this.#ended.signal.aborted) return Promise.resolve(false);
-    return new Promise((resolve) => {
-      this.#applying.add(resolve);
-      void this.#pollFor(resolve);
-    });
-  }
-
-  async #pollFor(resolve: (isApplied: boolean) => void): Promise<void> {
-    for (let retries = 0; this.#applying.has(resolve); retries++) {
-      try {
-        await this.#polls.next();
-        this.#applying.delete(resolve);
-        resolve(true);
-      } catch (error) {
-        if (isFatal(error)) this.#lose(error);
-        if (this.#ended.signal.aborted) return resolve(false);
-        // The first failure is often a connection that was closed while it was idle.
-        if (retries > 0) await pause(POLL_RETRY_MS, this.#ended.signal);
-      }
-      // Rounds take what the poll has found, and notice an outage.
-      this.#rounds.resume();
-    }
+  applyRevocations(canWait?: boolean): Promise<boolean> {
+    return this.#revocations.apply(canWait);
   }
 
   // Writing
+
+  #beforeAppend(): Promise<unknown> | undefined {
+    if ((clientsOf(this.#driver.core)?.linked.size ?? 0) > 0) return this.#revocations.apply();
+    if (this.#revocations.hasWaiting) this.#revocations.pollNow();
+    // On a quiet server, the poll would only make the append longer.
+    else if (this.#rounds.isLively || !this.notes.isEmpty) this.#rounds.hasten();
+    return undefined;
+  }
 
   /** Call right before this server writes to a group. Throws `STORAGE_FAILED`. */
   checkWritable({ key, engine }: Group): void {
@@ -269,7 +257,7 @@ export class FleetServer implements Fleet {
   }
 
   lock(name: string, signal?: AbortSignal): Promise<() => Promise<void>> {
-    return this.#claims.lock(name, signal, () => this.#driver.committed());
+    return this.#claims.lock([name], signal, () => this.#driver.committed());
   }
 
   inTurn<Result>(key: string, write: () => Promise<Result>): Promise<Result> {
@@ -360,8 +348,7 @@ export class FleetServer implements Fleet {
     const clients = clientsOf(this.#driver.core);
     for (const id of clients?.linked.keys() ?? []) clients?.drop(id);
     for (const fn of this.#interruptions) fn();
-    for (const resolve of this.#applying) resolve(false);
-    this.#applying.clear();
+    this.#revocations.giveUp();
   }
 
   #healthChanged(): void {

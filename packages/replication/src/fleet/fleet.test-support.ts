@@ -43,6 +43,15 @@ export function wrapped(journal: SharedJournal, own: Partial<SharedJournal>): Sh
   });
 }
 
+/** A poll that brings the tails of the changed groups, as that of PostgreSQL does. */
+export function pollWithTails(journal: SharedJournal): SharedJournal["poll"] {
+  return async (cursor) => {
+    const changes = await journal.poll(cursor);
+    const groups = await journal.read([...new Set(changes.keys)].map((key) => ({ key, after: -1 })));
+    return { ...changes, tails: groups.map((group) => ({ ...group, snapshot: undefined })) };
+  };
+}
+
 export function fleetOf(node: Node): Fleet {
   const { fleet } = new NodeInternals(node);
   if (fleet === undefined) throw new TypeError("the node is not in a fleet");

@@ -8,8 +8,9 @@ import { ReplicationError, isMemoryShort } from "../error.ts";
 import { clientsOf } from "../serving/protocol.ts";
 import type { FleetEnvironment } from "./environment.ts";
 import { Followed } from "./followed.ts";
-import type { GroupReader } from "./group-reader.ts";
+import type { GroupReader, Reading } from "./group-reader.ts";
 import { Intake } from "./intake.ts";
+import type { Tails } from "./tails.ts";
 
 /** Rows in one page of a prefix. */
 const PAGE_ROWS = 1000;
@@ -248,14 +249,17 @@ export class Follower {
   }
 
   /** Lists one page of each new prefix, and reads the groups that have changed. After a failure they remain to be read. */
-  async catchUp(): Promise<void> {
+  async catchUp(tails: Tails | undefined): Promise<void> {
     // What is followed from here on waits for the next round: a poll that has begun without it would skip its next writes.
     const [prefixes, stale] = [[...this.#prefixes], new Set(this.#stale)];
+    const era = this.#environment.eras.count;
     for (const [selection, prefix] of prefixes)
       if (prefix.after !== undefined) for (const followed of await this.#list(selection, prefix)) stale.add(followed);
     for (const followed of this.#restoring) if (!this.isRestoring(followed)) this.#restored(followed);
-    for (let due = [...this.#stale].filter((followed) => stale.has(followed) && this.#isDue(followed)); due.length > 0;)
-      due = await this.#read(due);
+    // The positions of the tails mean nothing in another era.
+    if (era !== this.#environment.eras.count) return;
+    const due = [...this.#stale].filter((followed) => stale.has(followed) && this.#isDue(followed));
+    for (let again = await this.#read(due, { tails }); again.length > 0;) again = await this.#read(again, {});
     for (const followed of this.failed) {
       const { failure, discarded, isSuspect } = followed;
       this.failLoads(failure?.error, [followed]);
@@ -277,7 +281,7 @@ export class Follower {
   async readRequired(poll: () => Promise<void>): Promise<void> {
     const all = [...this.required].flatMap((key) => this.#groups.get(key) ?? []);
     for (let due = all.filter((followed) => followed.read >= 0 && this.#isDue(followed)); due.length > 0;)
-      due = await this.#read(due, poll);
+      due = await this.#read(due, { poll });
   }
 
   #isDue(followed: Followed): boolean {
@@ -310,14 +314,14 @@ export class Follower {
   }
 
   /** Returns the groups that must be read again. */
-  async #read(due: readonly Followed[], poll?: () => Promise<void>): Promise<Followed[]> {
+  async #read(due: readonly Followed[], how: Pick<Reading, "poll" | "tails">): Promise<Followed[]> {
     const [again, left] = [[] as Followed[], new Set(due)];
     // An own append may mark a group again while it is read.
     for (const followed of due) this.#stale.delete(followed);
     try {
       await this.reader.read(due, {
         by: "rounds",
-        poll,
+        ...how,
         fail: (...what) => void this.fail(...what),
         take: (followed, decoded) => {
           if (!(decoded === undefined ? this.intake.takeNothing(followed) : this.intake.take(followed, decoded)))

@@ -4,6 +4,7 @@ import { type Decoded, decodeGroup } from "./decoded.ts";
 import { type FleetEnvironment, endEra } from "./environment.ts";
 import type { Followed } from "./followed.ts";
 import { splitting } from "./splitting.ts";
+import type { Tails } from "./tails.ts";
 
 const READ_GROUPS = 256;
 const READ_BYTES = 2 * 1024 * 1024;
@@ -13,6 +14,8 @@ export interface Reading {
   readonly by: "rounds" | "commits";
   /** Takes the place of `FleetEnvironment.pollForUsers`. */
   readonly poll?: (() => Promise<void>) | undefined;
+  /** They came with polls whose revocations apply already, so they need no further poll. */
+  readonly tails?: Tails | undefined;
   /** `decoded` is undefined for a group without a row. */
   take(followed: Followed, decoded: Decoded | undefined): void;
   fail(followed: Followed, cause: Error, tookMs: number): void;
@@ -52,11 +55,12 @@ export class GroupReader {
       return { followed, key, head, revision, older, after: isAnew || needsLoad || older ? -1 : read };
     });
     const whole = new Set(reads.filter(({ after }) => after <= 0).map(({ key }) => key));
-    counts.reads++;
     const found = new Map<string, Decoded>();
     const waits: Promise<unknown>[] = [];
     let mustConfirm = false;
-    const rows = await journal.read(reads, READ_BYTES);
+    const polled = reading.tails?.read(reads);
+    if (polled === undefined) counts.reads++;
+    const rows = polled ?? (await journal.read(reads, READ_BYTES));
     for (const row of rows) {
       const decoded = decodeGroup(row, whole.has(row.key));
       if (decoded instanceof Promise) waits.push(decoded.then((unpacked) => found.set(row.key, unpacked)));
@@ -69,7 +73,7 @@ export class GroupReader {
     const hasNews = rows.some(({ entries, snapshot, epoch }) => entries.length > 0 || snapshot || epoch % 2 === 0);
     const poll = reading.poll ?? this.#environment.pollForUsers;
     try {
-      await Promise.all([...waits, hasNews && poll()]);
+      await Promise.all([...waits, hasNews && polled === undefined && poll()]);
       // If another server has repeated a write of this one, the group would hold it twice.
       await Promise.all([
         mustConfirm && journal.confirm?.(),

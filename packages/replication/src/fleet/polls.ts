@@ -3,13 +3,15 @@ import { nextTurn } from "@coppice/storage/basics";
 import type { SharedChanges } from "@coppice/storage/fleet";
 import type { FleetEnvironment } from "./environment.ts";
 import type { Follower } from "./follower.ts";
+import { Tails } from "./tails.ts";
 
 /** After this long without a poll, starting again costs less than reading the feed. */
 const CURSOR_MS = 10_000;
 
 /**
  * A write may have been committed after a revocation that the last poll was too early for. So a write reaches users only after
- * a poll that began when this server had it. Such polls run beside the rounds, and leave the changed groups to the next one.
+ * a poll that began when this server had it, or that has brought it. A poll that runs beside a round leaves the changed groups to
+ * the next round.
  */
 export class Polls {
   /** The era and the time of the last poll that has succeeded. */
@@ -23,7 +25,10 @@ export class Polls {
   readonly #due = new Set<() => Promise<void> | void>();
   /** What no round has taken yet. */
   readonly #keys = new Set<string>();
+  #tails = new Tails();
   #hasGap = false;
+  /** Whether the revocations of all polls so far apply here. */
+  #isApplied = false;
   /** Whether a group that permissions depend on has changed since they were read here. */
   #mustReadRequired = false;
   #cursor: string | undefined;
@@ -56,8 +61,10 @@ export class Polls {
   }
 
   /** Returns the groups that have changed since the last call. */
-  take(): Pick<SharedChanges, "keys" | "hasGap"> {
-    const changes = { keys: [...this.#keys], hasGap: this.#hasGap };
+  take(): Pick<SharedChanges, "keys" | "hasGap"> & { readonly tails: Tails | undefined } {
+    const mayUseTails = this.#isApplied && this.era === this.#environment.eras.count;
+    const changes = { keys: [...this.#keys], hasGap: this.#hasGap, tails: mayUseTails ? this.#tails : undefined };
+    this.#tails = new Tails();
     this.#keys.clear();
     this.#hasGap = false;
     return changes;
@@ -65,7 +72,11 @@ export class Polls {
 
   async #run(): Promise<void> {
     await this.#poll();
-    if (!this.#mustReadRequired) return;
+    if (this.#mustReadRequired) await this.#readRequired();
+    this.#isApplied = !this.#mustReadRequired;
+  }
+
+  async #readRequired(): Promise<void> {
     this.#mustReadRequired = false;
     try {
       // Users may read these groups, too.
@@ -90,6 +101,8 @@ export class Polls {
     counts.polls++;
     counts.polledAt = this.#environment.now();
     for (const key of keys) this.#keys.add(key);
+    this.#tails.add(changes);
+    this.#isApplied = false;
     this.#hasGap ||= hasGap;
     this.#mustReadRequired ||= required.size > 0 && (hasGap || keys.some((key) => required.has(key)));
     for (const [listener, kind] of this.#listeners) if (hasGap || kinds.includes(kind)) this.#due.add(listener);

@@ -5,13 +5,13 @@ import { expect, test } from "vitest";
 import type { Access } from "../access/access-options.ts";
 import { parseShareLink } from "../access/share-link.ts";
 import { gate } from "../node/nodes.test-support.ts";
-import { FleetLab } from "./fleet.test-support.ts";
+import { FleetLab, fleetOf, pollWithTails } from "./fleet.test-support.ts";
 
 const SOON = { interval: 2 };
 const ID = ["team", "a"];
 const BANS = ["bans"];
 const KINDS = ["a sharing link", "a credential", "a decision", "a rule in a group", "nothing"] as const;
-const PATHS = ["a slow read", "a slow poll", "a slow recheck note"] as const;
+const PATHS = ["a slow read", "a slow poll", "a poll that brings it", "a slow recheck note"] as const;
 
 async function turns(): Promise<void> {
   for (let count = 0; count < 50; count++) await nextTurn();
@@ -42,7 +42,10 @@ async function start(lab: FleetLab, kind: (typeof KINDS)[number], path: (typeof 
   }));
   const b = await lab.fleetServer("b", kind === "a rule in a group" ? { access: byGroup } : {}, (journal) => ({
     read: async (...args) => (await pass("a slow read"), await journal.read(...args)),
-    poll: async (...args) => (await pass("a slow poll"), await journal.poll(...args)),
+    poll:
+      path === "a poll that brings it"
+        ? async (cursor) => (await delay.pass(), await pollWithTails(journal)(cursor))
+        : async (...args) => (await pass("a slow poll"), await journal.poll(...args)),
   }));
   const [bans, bansOfA, share] = [
     await b.open(BANS, gCounter),
@@ -94,6 +97,17 @@ test.each(CASES)("the revocation of %s precedes the next write, despite %s", asy
   const isOver = (): boolean => most > 100 || guest.login === "refused" || ofGuest.access === "none";
   await expect.poll(isOver, SOON).toBe(true);
   expect(most > 100).toBe(kind === "nothing");
+});
+
+test("a write that a poll has brought needs no read and no further poll", async () => {
+  await using lab = new FleetLab();
+  const a = await lab.sleepyServer("a");
+  const b = await lab.fleetServer("b", { fleetPollMs: 5000 }, (journal) => ({ poll: pollWithTails(journal) }));
+  const [ofA, ofB] = [await a.open(ID, gCounter), await b.open(ID, gCounter)];
+  await ofA.mutate((count) => count.increment(1));
+  const { reads, polls } = fleetOf(b).stats();
+  await fleetOf(b).round();
+  expect([ofB.value(), fleetOf(b).stats()]).toMatchObject([1, { reads, polls: polls + 1 }]);
 });
 
 test("a client gets writes while rechecks come faster than their answers", async () => {

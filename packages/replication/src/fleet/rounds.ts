@@ -9,6 +9,7 @@ const SWEEP_MS = 1000;
 /** Sweeps become rarer with more groups. */
 const SWEPT_PER_MS = 20;
 const RETRY_MS_MAX = 500;
+const LIVELY_MS = 100;
 
 export interface Waiter {
   /** The key of a group, or a prefix; undefined to wait for the round alone. */
@@ -40,6 +41,10 @@ export class Rounds {
   #sweptAt = 0;
   #failures = 0;
   #isRunning = false;
+  /** Whether a round begins in the next turn. */
+  #isDue = false;
+  #startedAt = Number.NEGATIVE_INFINITY;
+  #changedAt = Number.NEGATIVE_INFINITY;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(environment: FleetEnvironment, follower: Follower, polls: Polls, parts: RoundParts) {
@@ -62,11 +67,20 @@ export class Rounds {
 
   /** Begins a round in the next turn, so that it serves all callers of this one. */
   wake(): void {
-    if (this.#isRunning) return;
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
-    this.#isRunning = true;
-    void nextTurn().then(() => this.#run());
+    if (this.#isRunning || this.#isDue) return;
+    this.#isDue = true;
+    void nextTurn().then(() => (this.#isDue ? this.#run() : undefined));
+  }
+
+  /** Begins the next round at once, so that it shares the caller's poll or append. Does nothing right after a round, or in an outage. */
+  hasten(): void {
+    const isNear = this.#isDue || performance.now() - this.#startedAt >= this.#parts.pollMs / 4;
+    if (isNear && !this.#isRunning && this.#failures === 0) void this.#run();
+  }
+
+  /** Whether other servers have just written to the followed groups. */
+  get isLively(): boolean {
+    return performance.now() - this.#changedAt < LIVELY_MS;
   }
 
   /** Polling may have stopped, and something needs it again. */
@@ -78,6 +92,8 @@ export class Rounds {
     const { ended, journal, eras, health } = this.#environment;
     if (ended.aborted) return;
     const [startedAt, era] = [performance.now(), eras.count];
+    clearTimeout(this.#timer);
+    [this.#timer, this.#isDue, this.#isRunning, this.#startedAt] = [undefined, false, true, startedAt];
     health.begin("rounds");
     try {
       await this.#round();
@@ -109,11 +125,7 @@ export class Rounds {
     const { pollMs } = this.#parts;
     const delayMs =
       this.#failures === 0 ? Math.max(1, pollMs - tookMs) : backoffMs(this.#failures, pollMs, RETRY_MS_MAX);
-    this.#timer = setTimeout(() => {
-      this.#timer = undefined;
-      this.#isRunning = true;
-      void this.#run();
-    }, Math.ceil(delayMs));
+    this.#timer = setTimeout(() => void this.#run(), Math.ceil(delayMs));
   }
 
   async #round(): Promise<void> {
@@ -127,8 +139,10 @@ export class Rounds {
     const era = eras.count;
     await this.#polls.next();
     const { polledAt } = this.#polls;
-    follower.note(this.#polls.take());
-    await follower.catchUp();
+    const changes = this.#polls.take();
+    if (changes.keys.length > 0) this.#changedAt = polledAt;
+    follower.note(changes);
+    await follower.catchUp(changes.tails);
     ended.throwIfAborted();
     if (era !== eras.count) throw unreachable(journal, "another era has begun");
     this.#resolve();

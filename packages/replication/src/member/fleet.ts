@@ -43,9 +43,10 @@ export interface Fleet {
   round(signal?: AbortSignal): Promise<void>;
   /**
    * Resolves with true once the revocations that any server had committed before the call apply here, and its rechecks have begun.
-   * Resolves with false if users must connect again first, or this server is stalled or has ended.
+   * Resolves with false if users must connect again first, or this server is stalled or has ended. With `canWait`, a busy server
+   * takes up to 20 ms longer, and saves a statement.
    */
-  applyRevocations(): Promise<boolean>;
+  applyRevocations(canWait?: boolean): Promise<boolean>;
   /** As {@link round}, and brings a group into the directory, where it stays for at least five seconds. */
   find(id: GroupId, signal?: AbortSignal): Promise<void>;
   /** Calls `fn`. An `open` or `delete` that it calls synchronously skips its own look-up if the group was found before. */

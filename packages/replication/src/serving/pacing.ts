@@ -11,8 +11,11 @@ import type { UserRate } from "./user-rates.ts";
 import type { WriteGuard } from "./write-guard.ts";
 import { userOf } from "./writes.ts";
 
-/** Each costs a statement, and the first stays locked until the last is. */
+/** The first stays locked until the last is. */
 const TURN_GROUPS_MAX = 32;
+/** While a client waits for its turn, its link is read up to these limits, so that later writes share the turn. */
+const TURN_BYTES_MAX = 64 * 1024;
+const TURN_MESSAGES_MAX = 256;
 /** Below this rate, one new group or actor would hold up the client's other groups for seconds. */
 const PACED_PER_MINUTE_MIN = 60;
 /** How long writes are held for room among the waiting messages. A decision that never comes must not block the link. */
@@ -50,6 +53,8 @@ export class Pacing {
   /** The groups that each client may write now; empty while it waits for its turn. */
   readonly #turns = new WeakMap<Client, readonly string[]>();
   readonly #needsTurn = new WeakSet<Client>();
+  /** How many more bytes may be held before the link is paused. Absent once it is. */
+  readonly #room = new WeakMap<Client, number>();
   readonly #fullSince = new WeakMap<Client, number>();
 
   constructor(core: CoreEnvironment, environment: PacingEnvironment) {
@@ -79,10 +84,19 @@ export class Pacing {
     }
     if (held === undefined) {
       this.#held.set(client, [{ message, bytes }]);
-      this.#environment.pause(client);
+      this.#room.set(client, this.#needsTurn.has(client) ? TURN_BYTES_MAX : 0);
     } else if (held.length < HELD_MAX) held.push({ message, bytes });
     else client.dropped++;
+    this.#useRoom(client, Math.max(bytes, TURN_BYTES_MAX / TURN_MESSAGES_MAX));
     return false;
+  }
+
+  #useRoom(client: Client, bytes: number): void {
+    const room = this.#room.get(client);
+    if (room === undefined) return;
+    if (room > bytes) return void this.#room.set(client, room - bytes);
+    this.#room.delete(client);
+    this.#environment.pause(client);
   }
 
   take(client: Client): readonly WaitingMessage[] {

@@ -104,6 +104,7 @@ async function serveEditor(
             socket.refuse(error);
           }
         },
+        canWait: true,
         skips: (message) => room.takesEcho(client, message),
         // An update that begins with 0 only deletes.
         review: (message) =>

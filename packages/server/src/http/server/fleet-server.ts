@@ -73,8 +73,8 @@ export class FleetServer {
   }
 
   /** See `Fleet.applyRevocations`. A closing gateway does not wait for the database. */
-  applyRevocations(): Promise<boolean> {
-    return abortable(this.#fleet.applyRevocations(), this.#closed).catch(() => false);
+  applyRevocations(canWait?: boolean): Promise<boolean> {
+    return abortable(this.#fleet.applyRevocations(canWait), this.#closed).catch(() => false);
   }
 
   /**

@@ -48,6 +48,8 @@ export interface SocketHandler {
   drained?(): void;
   /** Whether messages that still wait when the peer closes are handled then, as edits must be. */
   readonly finishes?: boolean;
+  /** See `HeldOutput.canWait`. */
+  readonly canWait?: boolean;
 }
 
 /**
@@ -132,6 +134,7 @@ export class GuardedSocket {
   /** From here on messages arrive. */
   listen(handler: SocketHandler): void {
     this.#handler = handler;
+    if (this.#output !== undefined) this.#output.canWait = handler.canWait === true;
     this.#handle();
     this.#readOn();
   }
