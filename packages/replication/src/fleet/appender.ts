@@ -31,6 +31,8 @@ export interface Backlog {
   readonly sent: Map<string, readonly Part[]>;
   /** The groups that were given up. They are read first, because an attempt whose reply was lost may have stored them. */
   readonly failed: Map<string, { readonly cause: Error; readonly heldUpMs: number }>;
+  /** Whether suspect groups were settled, which may have added later writes to the commit. */
+  wasSettled?: boolean;
 }
 
 export class Appender {
@@ -68,6 +70,7 @@ export class Appender {
       }
       const [era, accepted] = [eras.count, heads.size];
       if (this.#follower.suspects.size > 0) {
+        backlog.wasSettled = true;
         await this.#rollback.settle(parts);
         this.#rollback.acceptSent(backlog.sent);
       } else if (backlog.failed.size > 0) this.#discardFailed(backlog);

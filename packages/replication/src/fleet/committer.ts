@@ -116,12 +116,13 @@ export class Committer {
       // A program that awaits each write before the next would only be slowed down.
       this.#nextAppendAt = size > 1 ? performance.now() + APPEND_INTERVAL_MS : 0;
     }
-    const revocations = size > 0 ? this.#environment.beforeAppend() : undefined;
+    const revocations = size > 0 ? this.#environment.pollForCommit() : undefined;
     // A write must not overtake the recheck that was requested before it.
     if (size > 0) await this.#repeat(() => this.#notes.sendRechecks());
     await this.#repeat(() => this.#appender.drain(backlog));
     // The core passes the writes on to clients when the commit ends.
     await revocations;
+    if (size > 0 && backlog.wasSettled === true) await this.#environment.pollForCommit();
     if (this.#follower.suspects.size > 0) await this.#repeat(() => this.#appender.drain(backlog));
     if (size > 0) this.#rounds.resume();
     for (const { held } of receipts) void this.#claims.free(held);

@@ -33,7 +33,7 @@ export interface FleetEnvironment {
    * Begins a round if one is needed soon, so that the journal can send its poll and notes with the append. The result resolves
    * once clients may get the writes made so far, or have been disconnected.
    */
-  beforeAppend(): Promise<unknown> | undefined;
+  pollForCommit(): Promise<unknown> | undefined;
   /** Disconnects all users. */
   interrupt(): void;
   /** Ends this server. */

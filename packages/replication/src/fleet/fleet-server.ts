@@ -92,7 +92,7 @@ export class FleetServer implements Fleet {
       counts: this.#counts,
       ended: this.#ended.signal,
       pollForUsers: () => (this.#polls.hasListeners ? this.#polls.next() : undefined),
-      beforeAppend: () => this.#beforeAppend(),
+      pollForCommit: () => this.#pollForCommit(),
       interrupt: () => this.#interrupt(),
       lose: (cause) => this.#lose(cause),
       now: options.now,
@@ -210,7 +210,7 @@ export class FleetServer implements Fleet {
 
   // Writing
 
-  #beforeAppend(): Promise<unknown> | undefined {
+  #pollForCommit(): Promise<unknown> | undefined {
     if ((clientsOf(this.#driver.core)?.linked.size ?? 0) > 0) return this.#revocations.apply();
     if (this.#revocations.hasWaiting) this.#revocations.pollNow();
     // On a quiet server, the poll would only make the append longer.

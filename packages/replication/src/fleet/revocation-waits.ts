@@ -4,8 +4,8 @@ import type { Polls } from "./polls.ts";
 import type { Rounds } from "./rounds.ts";
 
 const RETRY_MS = 100;
-/** Callers that can wait cause a poll at most this often. In between, they share the poll of the next round. */
-const PATIENT_MS = 20;
+/** Callers that can wait get a poll of their own only this long after the last one for users. On a busy server, a commit comes sooner. */
+const PATIENT_MS = 15;
 
 type Caller = (isApplied: boolean) => void;
 
@@ -17,7 +17,7 @@ export class RevocationWaits {
   readonly #waiting: Caller[] = [];
   readonly #polling = new Set<readonly Caller[]>();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #patientAt = Number.NEGATIVE_INFINITY;
+  #polledAt = Number.NEGATIVE_INFINITY;
 
   constructor(environment: FleetEnvironment, polls: Polls, rounds: Rounds) {
     this.#environment = environment;
@@ -37,11 +37,8 @@ export class RevocationWaits {
     return new Promise((resolve) => {
       this.#waiting.push(resolve);
       if (!canWait) return this.pollNow();
-      const waitMs = Math.max(0, Math.ceil(this.#patientAt + PATIENT_MS - performance.now()));
-      this.#timer ??= setTimeout(() => {
-        this.#patientAt = performance.now();
-        this.pollNow();
-      }, waitMs);
+      const waitMs = Math.max(0, Math.ceil(this.#polledAt + PATIENT_MS - performance.now()));
+      this.#timer ??= setTimeout(() => this.pollNow(), waitMs);
     });
   }
 
@@ -70,6 +67,7 @@ export class RevocationWaits {
 
   async #pollFor(callers: readonly Caller[]): Promise<void> {
     const { ended } = this.#environment;
+    this.#polledAt = performance.now();
     this.#polling.add(callers);
     for (let retries = 0; this.#polling.has(callers); retries++) {
       try {

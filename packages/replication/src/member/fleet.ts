@@ -44,7 +44,7 @@ export interface Fleet {
   /**
    * Resolves with true once the revocations that any server had committed before the call apply here, and its rechecks have begun.
    * Resolves with false if users must connect again first, or this server is stalled or has ended. With `canWait`, a busy server
-   * takes up to 20 ms longer, and saves a statement.
+   * takes up to 15 ms longer, and saves a statement.
    */
   applyRevocations(canWait?: boolean): Promise<boolean>;
   /** As {@link round}, and brings a group into the directory, where it stays for at least five seconds. */

@@ -84,7 +84,10 @@ async function following(schema: string, address?: string) {
 function stopClock() {
   const statements = vi.spyOn(Client.prototype, "query");
   vi.useFakeTimers({ toFake: ["performance", "setTimeout", "clearTimeout"] });
-  onTestFinished(() => void (vi.useRealTimers(), statements.mockRestore()));
+  onTestFinished(() => {
+    vi.useRealTimers();
+    statements.mockRestore();
+  });
   return statements;
 }
 
