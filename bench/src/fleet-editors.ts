@@ -1,9 +1,11 @@
 /**
  * Editors of Yjs documents on two servers: a fleet beside Hocuspocus with its Redis extension, both on one PostgreSQL that
  * syncs its commits. It measures CPU time per keystroke with a cursor, memory per editor, and what survives `kill -9`.
+ * The sizing table of the manual is computed from the same figures.
  * Needs Linux, the programs of PostgreSQL, and `redis-server` on the path.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import { type CpuTimes, sizing } from "./fleet-editors/sizing.ts";
 import {
   type Editor,
   type EditorServer,
@@ -19,8 +21,8 @@ import { cpuMsOf, residentBytesOf } from "./servers.ts";
 const DOCUMENTS = 20;
 /** Between two keystrokes of one editor. */
 const KEYSTROKE_MS = 200;
-const WARM_UP_KEYSTROKES = 50;
-const MEASURED_KEYSTROKES = 75;
+const WARM_UP_KEYSTROKES = 25;
+const MEASURED_KEYSTROKES = 40;
 const KILLED_KEYSTROKES = 25;
 const IDLE_DOCUMENTS = 500;
 const OPENED_AT_ONCE = 25;
@@ -57,6 +59,8 @@ async function until(isDone: () => boolean): Promise<void> {
   while (!isDone()) await sleep(20, undefined, { signal });
 }
 
+type Row = CpuTimes & Record<string, unknown>;
+
 /** Two servers of one system. */
 interface Pair {
   readonly system: EditorSystem;
@@ -66,7 +70,7 @@ interface Pair {
   cpuMs(): number[];
 }
 
-async function keystrokes({ system, first, second, ...pair }: Pair, documents: number): Promise<object> {
+async function keystrokes({ system, first, second, ...pair }: Pair, documents: number): Promise<Row> {
   const editors = await open(system, [first.url, second.url], `typed${documents}`, documents);
   const arrived = (count: number): Promise<void> => until(() => editors.every((one) => one.length() === 2 * count));
   await type(editors, WARM_UP_KEYSTROKES);
@@ -76,18 +80,28 @@ async function keystrokes({ system, first, second, ...pair }: Pair, documents: n
   await arrived(WARM_UP_KEYSTROKES + MEASURED_KEYSTROKES);
   const rate = Math.round((1000 * count) / (performance.now() - startedAt));
   const micros = pair.cpuMs().map((ms, index) => (1000 * (ms - (before[index] ?? 0))) / count);
+  // The keystrokes of an overloaded system share commits, so each seems to cost less.
+  const isOverloaded = rate < (0.97 * 1000 * editors.length) / KEYSTROKE_MS;
   for (const editor of editors) editor.close();
-  const [servers, PostgreSQL, Redis] = micros.map(Math.round);
-  return { system: system.name, "keystrokes/s": rate, servers, PostgreSQL, Redis, total: Math.round(sum(micros)) };
+  const [servers = 0, PostgreSQL = 0, Redis] = micros.map(Math.round);
+  return {
+    system: system.name,
+    "keystrokes/s": rate,
+    servers,
+    PostgreSQL,
+    Redis,
+    total: Math.round(sum(micros)),
+    isOverloaded,
+  };
 }
 
-async function idle({ system, first, second, ...pair }: Pair): Promise<object> {
+async function idle({ system, first, second, ...pair }: Pair): Promise<Row> {
   const bytes = (): number => residentBytesOf(first.pid) + residentBytesOf(second.pid);
   const empty = bytes();
   const editors = await open(system, [first.url, second.url], "idle", IDLE_DOCUMENTS);
   const before = pair.cpuMs();
   await sleep(IDLE_MS);
-  const [servers, PostgreSQL, Redis] = pair
+  const [servers = 0, PostgreSQL = 0, Redis] = pair
     .cpuMs()
     .map((ms, index) => Math.round((1e6 * (ms - (before[index] ?? 0))) / IDLE_MS / editors.length));
   const kB = Math.round((bytes() - empty) / editors.length / 1000);
@@ -116,7 +130,7 @@ async function kill({ system, first: victim, second: survivor }: Pair): Promise<
 }
 
 async function compare(services: Services): Promise<void> {
-  const [idling, typing, killing]: [object[], object[], object[]] = [[], [], []];
+  const [idling, typing, killing]: [Row[], Row[], object[]] = [[], [], []];
   for (const system of await systemsOn(services)) {
     const servers = await Promise.all([system.start(), system.start()]);
     await using first = servers[0];
@@ -124,7 +138,7 @@ async function compare(services: Services): Promise<void> {
     const cpuMs = (): number[] => [cpuMsOf(first.pid) + cpuMsOf(second.pid), services.postgresMs(), services.redisMs()];
     const pair = { system, first, second, cpuMs };
     idling.push(await idle(pair));
-    typing.push(await keystrokes(pair, DOCUMENTS), await keystrokes(pair, 4 * DOCUMENTS));
+    typing.push(await keystrokes(pair, DOCUMENTS), await keystrokes(pair, 2 * DOCUMENTS));
     killing.push(...(await kill(pair)));
   }
   console.log("CPU time per keystroke with a cursor, in µs; each document has one editor on each server");
@@ -133,6 +147,8 @@ async function compare(services: Services): Promise<void> {
   console.table(idling);
   console.log("Keystrokes of five seconds, then kill -9");
   console.table(killing);
+  console.log("Sizing of a fleet, from the first rows of the first two tables");
+  if (typing[0] && idling[0]) console.table(sizing(typing[0], idling[0]));
 }
 
 installPeers();

@@ -2,10 +2,11 @@
  * A fleet on a PostgreSQL server that this benchmark starts, with `fsync` on. It needs Linux and Debian's `postgresql`.
  *
  * Run: `node bench/dist/fleet.js [--json FILE] [section…]`; the sections are scaling, delivery, size, deploy, counters, typing,
- * contention and switchover.
+ * checked, contention and switchover.
  */
 import { writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
+import { checkedRows } from "./fleet/checked-rows.ts";
 import { contention } from "./fleet/contention.ts";
 import { type Postgres, withPostgres } from "./fleet/database.ts";
 import { counters } from "./fleet/deleted-counters.ts";
@@ -24,6 +25,7 @@ const SECTIONS: Record<string, (postgres: Postgres) => Promise<Figure[]>> = {
   deploy,
   counters,
   typing,
+  checked: checkedRows,
   contention,
   switchover,
 };

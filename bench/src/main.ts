@@ -39,7 +39,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["clients", "a node with up to 10 000 clients, beside a bare WebSocket server: six minutes"],
   ["checks", "the server's CPU time for a row write with a check, beside one without: half a minute"],
   ["pressure", "a user's latency while another account presses against the limits: six minutes"],
-  ["fleet-editors", "Yjs editors on a fleet beside Hocuspocus with Redis, needs redis-server: four minutes"],
+  ["fleet-editors", "Yjs editors on a fleet beside Hocuspocus with Redis, needs redis-server: two minutes"],
   ["http", "the HTTP server of a daemon beside bare node:http: a minute"],
 ]);
 

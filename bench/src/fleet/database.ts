@@ -20,7 +20,7 @@ export interface Postgres {
   /** The end of the write-ahead log. */
   logBytes(): Promise<number>;
   /** Returns a function that returns the CPU time which the server's processes have used since, in nanoseconds. */
-  stopwatch(only?: readonly string[]): () => number;
+  stopwatch(): () => number;
 }
 
 export async function freePort(): Promise<number> {
@@ -52,7 +52,7 @@ export async function withPostgres<Result>(run: (postgres: Postgres) => Promise<
         data: join(path, "postgres", "data"),
         client,
         logBytes,
-        stopwatch: (only) => stopwatch(pid, only),
+        stopwatch: () => stopwatch(pid),
       });
     } finally {
       await client.end();
@@ -63,9 +63,9 @@ export async function withPostgres<Result>(run: (postgres: Postgres) => Promise<
   });
 }
 
-function stopwatch(pid: number, only: readonly string[] | undefined): () => number {
+function stopwatch(pid: number): () => number {
   const read = (): Map<string, number> => {
-    const children = only ?? readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").trim().split(" ");
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").trim().split(" ");
     return new Map(children.map((child) => [child, cpuNsOf(child)]));
   };
   const before = read();

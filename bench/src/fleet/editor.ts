@@ -1,12 +1,42 @@
-// An editor that sends what a provider of y-websocket sends for a keystroke: an update, and its cursor.
+// Editors that send an update and their cursor for each keystroke.
 import { once } from "node:events";
 import { Reader, Writer } from "@coppice/crdt";
+import { createClient, memoryStorage } from "coppice";
+import { webSocketTransport } from "coppice/websocket";
+import { yjsDoc } from "coppice/yjs";
 import { WebSocket } from "ws";
 import { Doc, type Text, applyUpdate, createRelativePositionFromTypeIndex } from "yjs";
 
 const UPDATE = [0, 2];
 const AWARENESS = [1];
 
+export interface Typist {
+  readonly body: Text;
+  /** Appends one character and moves the cursor. */
+  type(): void;
+  close(): Promise<void> | void;
+}
+
+export async function socketEditor(address: string, name: string): Promise<Typist> {
+  const editor = new Editor(address, name);
+  await editor.joined;
+  return editor;
+}
+
+export async function clientEditor(address: string, name: string): Promise<Typist> {
+  const client = await createClient({ storage: memoryStorage(), transport: webSocketTransport([]), credential: name });
+  await client.connect(`${address}/v1/link`);
+  const replica = await client.open(["docs", name], yjsDoc({ body: "text" }));
+  await replica.synced();
+  const body = replica.read(({ doc }) => doc.getText("body"));
+  const type = (): void => {
+    body.insert(body.length, "x");
+    replica.presence.set({ name: "A. Writer", cursor: body.length });
+  };
+  return { body, type, close: () => client.close() };
+}
+
+/** Sends what a provider of y-websocket sends. */
 export class Editor {
   readonly #doc = new Doc();
   readonly body: Text = this.#doc.getText("body");

@@ -2,9 +2,9 @@
 import { NodeInternals } from "@coppice/replication/internal";
 import { type NodeOptions, type ReplicaOf, createNode, gCounter, lwwMap } from "coppice";
 import { postgresFleet, postgresStorage } from "coppice/postgres";
-import pg from "pg";
 import { cpuNs, nowNs } from "../replication/figure.ts";
 import { heapBytes } from "../replication/heap.ts";
+import { sent } from "./statements.ts";
 
 export interface ServerSettings {
   readonly url: string;
@@ -15,15 +15,6 @@ export interface ServerSettings {
   readonly hasUsers?: boolean;
   readonly options?: Pick<NodeOptions, "idleGraceMs" | "snapshotIntervalMs">;
 }
-
-let [statements, polls] = [0, 0];
-pg.Client.prototype.query = new Proxy(Reflect.get(pg.Client.prototype, "query"), {
-  apply(query, client, values): unknown {
-    statements++;
-    if (String((values[0] as pg.QueryConfig).text).includes(".poll_list(")) polls++;
-    return Reflect.apply(query, client, values);
-  },
-});
 
 const { url, schema, isSingle, hasUsers, options } = JSON.parse(process.argv[2] ?? "") as ServerSettings;
 const map = lwwMap<string | number>();
@@ -75,7 +66,7 @@ export interface Calls {
 }
 
 const calls: Calls = {
-  stats: () => ({ cpuNs: cpuNs(), startNs, statements, polls, followed: fleet?.stats().followed ?? 0 }),
+  stats: () => ({ cpuNs: cpuNs(), startNs, ...sent, followed: fleet?.stats().followed ?? 0 }),
   address: () => gateway?.url.replace("http", "ws") ?? "",
   heapBytes,
   async hold(names) {
