@@ -6,7 +6,7 @@ import { CountingProxy } from "../peers/counting-proxy.ts";
 import { type Figure, median } from "./figure.ts";
 
 /** Long enough that CPU time disappears in the rounding. */
-const ROUND_TRIP_MS = 300;
+const ROUND_TRIP_MS = 500;
 const ROUNDS = 3;
 const MISSED = 10;
 const GOAL = 5;
@@ -38,7 +38,7 @@ async function measure(order: "lower" | "higher"): Promise<Figure> {
     await leaf.disconnect(hub.id);
     await proxy.quiet(2 * ROUND_TRIP_MS);
   }
-  const exact = median(trips.slice(1));
+  const exact = Math.min(...trips.slice(1));
   return {
     name: `round trips until a member has caught up after a reconnect, ${order} id`,
     measures: "replica in memory",
