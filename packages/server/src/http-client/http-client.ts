@@ -164,7 +164,7 @@ export class HttpClient {
 
   /**
    * Returns a map that follows a group until it is closed. The group need not exist yet. Throws `TypeError` for invalid
-   * options. This is a preview: it may change in a later release.
+   * options. This feature is a *preview*.
    */
   liveMap<Value = unknown>(group: string, options: LiveMapOptions = {}): LiveMap<Value> {
     checkGroup(group);

@@ -35,7 +35,7 @@ interface OwnWrite {
 
 /**
  * A map that follows a group; the result of `HttpClient.liveMap`. It reconnects by itself, and stores nothing on the device.
- * Treat its values as read-only. This is a preview: it may change in a later release.
+ * Treat its values as read-only. This feature is a *preview*.
  */
 export class LiveMap<Value = unknown> {
   /** `connecting` until the content has arrived, and again while the connection is lost. */
