@@ -85,8 +85,9 @@ export class MemberSite implements Site {
 
   /** Rendezvous hashing: linked members agree on the order without a message, and each comes first for its share of the groups. */
   rank(group: GroupView): number {
-    const own = groupHash(this.#driver.id + group.key);
-    return this.#driver.core.peersOf(group).filter(({ id }) => groupHash(id + group.key) < own).length;
+    const { core, options, id: self } = this.#driver;
+    const own = options.ephemeral === true ? Infinity : groupHash(self + group.key);
+    return core.peersOf(group).filter(({ id, isTransient }) => !isTransient && groupHash(id + group.key) < own).length;
   }
 
   async catchUp(group: GroupView): Promise<string | undefined> {
