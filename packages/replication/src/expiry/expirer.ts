@@ -152,7 +152,8 @@ export class Expirer {
     const [group, marks] = [groups.view(key), this.#marks.get(key) as Marks];
     if (group?.epoch !== marks.epoch || !EXPIRING.has(group.typeName)) {
       marks.dropUntil(Infinity);
-      return void this.#site.save(key, undefined);
+      this.#site.save(key, undefined);
+      return undefined;
     }
     const ageMs = this.#ageAtTurn(group);
     const [cutoff, oldestAt = 0] = [this.#site.now() - ageMs, marks.oldestAt];
@@ -166,7 +167,8 @@ export class Expirer {
       marks.finish(emptyAt);
       this.#changed.delete(key);
     }
-    return void this.#site.save(key, marks);
+    this.#site.save(key, marks);
+    return undefined;
   }
 
   #ageAtTurn(group: GroupView): number {

@@ -146,7 +146,7 @@ test("one member's clock expires nothing, and when time has passed for all, one 
   expect(nodes.map(expired)).toEqual([0, 0, 0]);
   for (const each of clocks) each.aheadMs = HOUR / 4;
   await expect.poll(() => maps.flatMap(keysOf), PATIENT).toEqual([]);
-  expect(nodes.map(expired).sort()).toEqual([0, 0, 1]);
+  expect(nodes.map(expired).sort((a, b) => a - b)).toEqual([0, 0, 1]);
 });
 
 test.concurrent.for([0, 1, 2])(
