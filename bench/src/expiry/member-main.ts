@@ -1,5 +1,5 @@
 // One member of the expiry benchmark; see `worker.ts` for how it takes commands.
-import { randomUUID } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { type Node, createNode, gCounter, lwwMap, orMap } from "coppice";
@@ -13,7 +13,9 @@ export interface Sample {
   readonly keys: number;
 }
 
-const [SESSIONS, WINDOWS] = [lwwMap<{ user: string; at: number }>(), orMap(gCounter)];
+const [SESSIONS, WINDOWS] = [lwwMap<{ user: string; at: number; token: string }>(), orMap(gCounter)];
+/** About an OAuth token. LevelDB first compacts after some 200 MB, and the run must cover several such cycles. */
+const TOKEN_BYTES = 384;
 let node: Node;
 let home: string;
 
@@ -41,7 +43,9 @@ answerCommands({
     using sessions = await node.open(["sessions", "web"], SESSIONS);
     using windows = await node.open(["limits", "api"], WINDOWS);
     const writes = Array.from({ length: count }, (_, index) => `user-${first + index}`).flatMap((user) => [
-      sessions.mutate((map) => map.set(randomUUID(), { user, at: Date.now() })),
+      sessions.mutate((map) =>
+        map.set(randomUUID(), { user, at: Date.now(), token: randomBytes(TOKEN_BYTES).toString("base64") }),
+      ),
       windows.mutate((map) => map.at(user).increment()),
     ]);
     await Promise.all(writes);

@@ -227,7 +227,8 @@ export class LinkTransport implements Transport {
 
   get approach(): NonNullable<Transport["approach"]> {
     if (this.#options.admission?.roll?.own !== undefined) return "pairs";
-    return this.#dialled.size > 0 ? "dials" : "waits";
+    // An address may lack its peer's id.
+    return this.#dialled.size + this.#options.peers.length > 0 ? "dials" : "waits";
   }
 
   get bans(): Transport["bans"] {

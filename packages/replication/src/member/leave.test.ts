@@ -94,7 +94,12 @@ test("without a peer, a job that wrote fails to close, and one that only read do
   await grove.converged();
   await grove.stop("a");
   await reader.close();
-  await add(await grove.start("writer", [], JOB));
+  const writer = await grove.start("writer", [], JOB);
+  await add(writer);
+  const { driver } = servicesOf(writer).role;
+  const startTimer = driver.startTimer.bind(driver);
+  // It would wait 30 seconds for a peer.
+  driver.startTimer = (delayMs, run) => startTimer(Math.min(delayMs, 100), run);
   await expect(grove.stop("writer")).rejects.toThrow("has not left");
 });
 
@@ -160,4 +165,15 @@ test("a member reclaims its former rights only once it has caught up, and no oth
   await expect(reclaim(b)).rejects.toThrow("has no roster");
   await a.connect("memory:/b");
   await expect.poll(() => reclaim(a)).toBe(10);
+});
+
+test("an ephemeral member that closes before its first link waits for one", async () => {
+  await using grove = new Grove();
+  const job = await grove.start("job", [], JOB);
+  await add(job);
+  const closing = job.close();
+  await new Promise((resolve) => setTimeout(resolve, 100));
+  const a = await grove.start("a", ["job"], OPTIONS);
+  await closing;
+  expect(await valueAt(a)).toEqual({ n: 1 });
 });

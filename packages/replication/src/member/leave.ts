@@ -86,11 +86,7 @@ async function handOver(services: NodeServices, { timeoutMs, ...context }: Leave
     const { peers, unreplicated } = await drainAll(services, {
       ...context,
       signal,
-      // A short job may end before its first dial has succeeded.
-      missing: () => [
-        ...absentMembers(services),
-        ...(driver.options.transport?.approach === "dials" ? ["that this node dials"] : []),
-      ],
+      missing: () => [...absentMembers(services), ...(expectsLink(driver) ? ["that this node dials"] : [])],
       onProgress(progress) {
         if (timeoutMs === undefined && progress.done > confirmed) {
           stopTimer();
@@ -110,6 +106,11 @@ async function handOver(services: NodeServices, { timeoutMs, ...context }: Leave
     stopTimer();
     stopListening();
   }
+}
+
+/** A short job may end before its first dial has succeeded, or before it has discovered a peer. */
+function expectsLink({ options, core }: Driver): boolean {
+  return options.transport?.approach === "dials" || (options.ephemeral === true && core.peers.size === 0);
 }
 
 /** A drain that ends the writes before its last round, and so covers all. */

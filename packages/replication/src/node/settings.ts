@@ -101,7 +101,7 @@ export function rosterOf(options: ResolvedNodeOptions, domain: string, self: Pee
   if (ids !== undefined) return { others: ids.filter((id) => id !== self), size: ids.length };
   const remedy =
     options.credential === undefined
-      ? "give every node the option rosters"
+      ? "give every node the option rosters, or every daemon the domain's setting roster"
       : "a client reaches only its server, so use the number 1";
   throw new ReplicationError("NO_MEMBERSHIP", `domain ${JSON.stringify(domain)} has no roster; ${remedy}`);
 }
