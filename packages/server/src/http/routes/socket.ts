@@ -70,7 +70,13 @@ async function serve(socket: GuardedSocket, session: WatchSession): Promise<void
 
 function receive(session: WatchSession, { watch, unwatch, after, changes, follow, prefix }: Message): void {
   const isPrefix = prefix === true;
-  if (typeof watch === "string") {
+  if (typeof prefix === "string" && (changes === true || follow === true || (watch ?? unwatch) === undefined)) {
+    // Over HTTP, this name takes the prefix itself. A plain watch has always ignored further fields.
+    session.report(
+      undefined,
+      new ServerError("INVALID_REQUEST", 'watch a prefix with {"watch": PREFIX, "prefix": true}'),
+    );
+  } else if (typeof watch === "string") {
     const request = {
       text: watch,
       isPrefix,
