@@ -50,6 +50,12 @@ async function increment(served: Served, id: string): Promise<void> {
   expect(await served.call("POST", `/v1/groups/${id}/operations`, { body })).toMatchObject({ status: 200 });
 }
 
+test("a prefix in the field prefix is refused", async () => {
+  const socket = await new Socket(await serve()).opened();
+  socket.say({ watch: "f/", prefix: "f/", changes: true });
+  await expect.poll(() => socket.messages).toMatchObject([{ event: "error", code: "INVALID_REQUEST" }]);
+});
+
 test("watches several groups, resumes, and stops", { tags: "deep" }, async () => {
   const served = await serve();
   await increment(served, "a");
