@@ -174,8 +174,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   core(
     "events of a former epoch are published into the next",
     "lifecycle/commit-pipeline",
-    "if (isCurrent && part.fresh",
-    "if (part.fresh",
+    "if (isCurrent && unpublished",
+    "if (unpublished",
     { kinds: ["delete", "slow-disk"] },
   ),
   core(

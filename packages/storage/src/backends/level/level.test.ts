@@ -179,6 +179,15 @@ describe("levelStorage", () => {
     write.mockRestore();
   });
 
+  it("syncs a single journal record only if it is to be synced", async () => {
+    using put = vi.spyOn(Level.prototype, "put");
+    await using backend = levelStorage(directory);
+    await backend.open();
+    for (const [seq, sync] of [false, true].entries())
+      await backend.write([{ op: "append", log: "a", seq, value: Uint8Array.of(1) }], { sync });
+    expect(put.mock.calls.map((call) => call.at(-1))).toMatchObject([{ sync: false }, { sync: true }]);
+  });
+
   it("syncs the logs that LevelDB has left, before it acknowledges a synced write or closes", async () => {
     const list = vi.spyOn(LogDirectory.prototype, "list");
     const sync = vi.spyOn(LogDirectory.prototype, "sync");

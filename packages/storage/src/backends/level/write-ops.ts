@@ -12,9 +12,8 @@ export function writeOps(database: Level<string, Uint8Array>, ops: readonly Op[]
   // `sync` is an option of classic-level only, and the shared type leaves it out. Level copies options that lack the encodings.
   const options: object = { sync, keyEncoding: "utf8", valueEncoding: "view" };
   const [first] = ops;
-  if (first === undefined) return database.put(MARKER_KEY, MARKER_VALUE, options);
   // A batch is a native object, and takes two more native calls.
-  if (ops.length === 1 && first.op === "append")
+  if (ops.length === 1 && first?.op === "append")
     return database.put(logKey(first.log, first.seq), first.value, options);
   return writeBatch(database, ops, options);
 }
@@ -22,6 +21,7 @@ export function writeOps(database: Level<string, Uint8Array>, ops: readonly Op[]
 /** A chained batch is three times faster than an array of operations, and blocks the event loop far less. */
 async function writeBatch(database: Level<string, Uint8Array>, ops: readonly Op[], options: object): Promise<void> {
   const batch = database.batch();
+  if (ops.length === 0) batch.put(MARKER_KEY, MARKER_VALUE);
   let count = 0;
   for (const op of ops) {
     if (op.op === "put") batch.put(op.key, op.value);
