@@ -17,9 +17,11 @@ function embeddingExample(): string {
   return examples[0] ?? "";
 }
 
-/** The TypeScript block of a page of docs. */
-function exampleOf(page: string): string {
-  const [, code = ""] = /^```ts\n(.*?)^```$/ms.exec(readFileSync(join(root, "docs", page), "utf8")) ?? [];
+/** The TypeScript block of a page of docs that contains a word. */
+function exampleOf(page: string, word: string): string {
+  const blocks = readFileSync(join(root, "docs", page), "utf8").matchAll(/^```ts\n(.*?)^```$/gms);
+  const code = Array.from(blocks, ([, block = ""]) => block).find((block) => block.includes(word));
+  if (code === undefined) throw new Error(`docs/${page} has no example with ${word}`);
   return code;
 }
 
@@ -120,7 +122,7 @@ test("the types compile in a page, without those of Node and without the newest 
 });
 
 test("the example of docs/reference/http.md compiles, serves its node, and ends by itself", () => {
-  const code = exampleOf("reference/http.md");
+  const code = exampleOf("reference/http.md", "startGateway");
   const folder = projectWith(code);
   const node = (...args: string[]): string =>
     execFileSync(process.execPath, args, { cwd: folder, encoding: "utf8", timeout: 60_000 });

@@ -60,7 +60,6 @@ const INTERNAL = new Set([
   "keyAges",
   "keyCollector",
   "ValuePaths",
-  "ValuePaths",
   "rebaserOf",
   "recount",
   "filledStamps",
