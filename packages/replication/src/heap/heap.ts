@@ -1,5 +1,5 @@
 // Measures the JavaScript heap of this thread.
-import { PerformanceObserver, constants } from "node:perf_hooks";
+import { PerformanceObserver, constants, performance } from "node:perf_hooks";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { resourceLimits } from "node:worker_threads";
@@ -10,22 +10,40 @@ export interface Heap {
   readonly liveBytes: number;
   /** Includes garbage. */
   usedBytes(): number;
+  /** Whether `usedBytes` is at most this. Far from the limit, it needs no measurement. */
+  usesAtMost(bytes: number): boolean;
   /** Runs a full collection, which stops the thread. */
   collect(): void;
 }
 
+/** Faster than a thread can fill new memory. */
+const GROWTH_BYTES_PER_MS = 16 * 2 ** 20;
+
 /** For Bun and Deno, which report no fixed limit. */
-const UNMEASURED: Heap = { bytesMax: 4 * 2 ** 30, liveBytes: 0, usedBytes: () => 0, collect: () => {} };
+const UNMEASURED: Heap = {
+  bytesMax: 4 * 2 ** 30,
+  liveBytes: 0,
+  usedBytes: () => 0,
+  usesAtMost: (bytes) => bytes >= 0,
+  collect: () => {},
+};
 
 class NodeHeap implements Heap {
   readonly bytesMax = oldSpaceBytes();
   liveBytes = 0;
+  #measured = { bytes: 0, at: -Infinity };
   #isObserved = false;
   #collect: (() => void) | undefined;
 
   usedBytes(): number {
     if (!this.#isObserved) this.#observe();
-    return getHeapStatistics().used_heap_size;
+    this.#measured = { at: performance.now(), bytes: getHeapStatistics().used_heap_size };
+    return this.#measured.bytes;
+  }
+
+  usesAtMost(bytes: number): boolean {
+    const mostBytes = this.#measured.bytes + GROWTH_BYTES_PER_MS * (performance.now() - this.#measured.at);
+    return mostBytes <= bytes || this.usedBytes() <= bytes;
   }
 
   collect(): void {

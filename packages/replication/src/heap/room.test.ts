@@ -16,6 +16,7 @@ function setUp(ownMb: number, handles: readonly number[]) {
     garbage: 0,
     collections: 0,
     usedBytes: () => heap.liveBytes + heap.garbage,
+    usesAtMost: (bytes: number) => heap.usedBytes() <= bytes,
     collect: () => void Object.assign(heap, { liveBytes: live(), garbage: 0, collections: heap.collections + 1 }),
   };
   const room = new Room(heap);

@@ -67,7 +67,7 @@ export class Room {
 
   /** Whether so many bytes fit for anybody, without any unloading. */
   isAmple(bytes: number): boolean {
-    return this.heap.usedBytes() + bytes <= CEILINGS.heavy * this.heap.bytesMax;
+    return this.heap.usesAtMost(CEILINGS.heavy * this.heap.bytesMax - bytes);
   }
 
   /** Whether the loaded groups take so little that something else must be filling the heap. */

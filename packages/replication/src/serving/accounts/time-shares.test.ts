@@ -7,9 +7,7 @@ import { TimeShares } from "./time-shares.ts";
 function start(running = 1) {
   let [now, busy] = [1, 0];
   const spies = [
-    vi
-      .spyOn(performance, "eventLoopUtilization")
-      .mockImplementation(() => ({ idle: now - busy, active: busy, utilization: busy / now })),
+    vi.spyOn(performance.nodeTiming, "idleTime", "get").mockImplementation(() => now - busy),
     vi.spyOn(performance, "now").mockImplementation(() => now),
     vi
       .spyOn(process, "cpuUsage")

@@ -184,8 +184,8 @@ export class TimeShares {
 
 /** How long the event loop has had nothing to do. Where a runtime does not measure that, all time counts. */
 function idleMs(): number {
-  // Fake timers replace the method by one that returns nothing.
-  return performance.eventLoopUtilization?.()?.idle || performance.now();
+  // Fake timers replace `performance` by an object without the timing.
+  return performance.nodeTiming?.idleTime || performance.now();
 }
 
 function millisecondsOf({ user, system }: NodeJS.CpuUsage): number {

@@ -57,7 +57,9 @@ export class BacklogOrder {
   /** Whether only the later events of a run must wait. A rebase joins the writes of a backlog into long runs. */
   splits(group: Group, run: Run): boolean {
     const last = run.count - 1;
-    return timeOf(run, last) > timeOf(run) && this.#mustWait(group, run, last) && !this.#mustWait(group, run);
+    return (
+      last > 0 && timeOf(run, last) > timeOf(run) && this.#mustWait(group, run, last) && !this.#mustWait(group, run)
+    );
   }
 
   /** Returns whether a run must wait. Its group is resumed afterwards. */
