@@ -157,13 +157,32 @@ describe.skipIf(executable === undefined)(name, () => {
     await page.goto(`http://${host}/coppice`);
     await page.fill("#token", token);
     await page.keyboard.press("Enter");
-    await page.getByText("Show all 1").click();
     const cells = (selector: string) => () => page.locator(selector).allTextContents();
+    const overflow = () => page.locator(".scroll").evaluate((box) => box.scrollWidth - box.clientWidth);
+    await expect.poll(cells('.tile:visible:has-text("Users") .value')).toEqual(["1"]);
+    expect(await page.innerText("main")).not.toMatch(/peers|behind/i);
+    await page.setViewportSize({ width: 360, height: 740 });
+    await page.getByText("Show all 1").click();
     await expect
       .poll(cells(".refusals tbody tr > *"))
-      .toEqual([expect.any(String), "<b>ann</b>", "cards/web", `${markup} is not done`, expect.any(String)]);
+      .toEqual([
+        expect.any(String),
+        "<b>ann</b>",
+        "cards/web",
+        '["web", "c1"]',
+        `${markup} is not done`,
+        expect.any(String),
+      ]);
+    expect(await overflow()).toBe(0);
     await page.click(".refusals tbody a");
-    await expect.poll(cells(".rows tbody th")).toEqual(['["web", -3]', '["web", 12]', '["web", "c0"]']);
+    await expect.poll(cells(".rows tbody th")).toEqual(["web", "-3", "web", "12", "web", "c0"]);
+    expect(await cells(".rows thead th")()).toEqual(["project", "id", "title"]);
+    expect(await overflow()).toBe(0);
+    await page.setViewportSize({ width: 1280, height: 800 });
+    expect((await page.locator(".rows").boundingBox())?.width).toBeGreaterThan(1100);
+    expect(await page.locator("details table").isVisible()).toBe(false);
+    await page.getByText("Version vector").click();
+    await page.waitForSelector("details table");
     expect(await cells(".rows tbody tr:first-child td")()).toContain(markup);
     for (let id = 100; id < 200; id++) table.put({ project: "web", id, title: "more" });
     await page.getByRole("button", { name: "Next" }).click();

@@ -27,11 +27,11 @@ export function groupPage(app, id) {
         h("section", { class: "card", "aria-labelledby": "facts" }, h("h2", { id: "facts" }, "State"), facts),
         h(
           "section",
-          { class: "card", "aria-labelledby": "vector" },
-          h("h2", { id: "vector" }, "Version vector"),
-          vector,
+          { class: "card with-peers", "aria-labelledby": "members" },
+          h("h2", { id: "members" }, "Members"),
+          members,
         ),
-        h("section", { class: "card", "aria-labelledby": "members" }, h("h2", { id: "members" }, "Members"), members),
+        h("details", { class: "card" }, h("summary", {}, "Version vector"), vector),
       ),
     ),
   );
@@ -144,12 +144,14 @@ function showFacts(list, { group, lagEvents, lagMs, stuck, paused, bytesIn, byte
     ["Snapshot", group.snapshotAt === null ? "none yet" : `${bytes(group.snapshotBytes)}, ${ago(group.snapshotAt)}`],
     ["Journal", bytes(group.journalBytes)],
     ["Waiting", bytes(group.pendingBytes)],
-    ["Behind peers", lagEvents === 0 ? "no" : `${count(lagEvents)} events, ${span(lagMs / 1000)}`],
-    ["Last equal to a peer", ago(comparedAt)],
+    ["Behind peers", lagEvents === 0 ? "no" : `${count(lagEvents)} events, ${span(lagMs / 1000)}`, "with-peers"],
+    ["Last equal to a peer", ago(comparedAt), "with-peers"],
     ["Traffic", `${bytes(bytesIn)} in, ${bytes(bytesOut)} out`],
     ["Digest", h("code", {}, group.digest)],
   ];
-  list.replaceChildren(...rows.map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))));
+  list.replaceChildren(
+    ...rows.map(([name, value, style]) => h("div", { class: style }, h("dt", {}, name), h("dd", {}, value))),
+  );
 }
 
 function vectorTable(vector) {

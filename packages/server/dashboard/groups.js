@@ -10,12 +10,12 @@ const COLUMNS = [
   { sort: "events", name: "Events", isNumber: true },
   { sort: "stored", name: "Stored", isNumber: true, isRoomy: true },
   { sort: "snapshot", name: "Snapshot", isNumber: true, isRoomy: true },
-  { sort: "lag", name: "Behind", isNumber: true },
+  { sort: "lag", name: "Behind", isNumber: true, needsPeers: true },
 ];
 
 /** How a column is set; a narrow screen has no room for some. */
-function styleOf({ isNumber, isRoomy }) {
-  return [isNumber ? "number" : "", isRoomy ? "roomy" : ""].join(" ").trim();
+function styleOf({ isNumber, isRoomy, needsPeers }) {
+  return [isNumber ? "number" : "", isRoomy ? "roomy" : "", needsPeers ? "with-peers" : ""].join(" ").trim();
 }
 
 /** What is searched, sorted and shown lives as long as the page, so that coming back finds it as it was. */
@@ -142,6 +142,6 @@ function row(group) {
     h("td", { class: "number" }, count(events)),
     h("td", { class: "number roomy" }, bytes(snapshotBytes + journalBytes)),
     h("td", { class: "number roomy", title: snapshotAt ?? "" }, ago(snapshotAt)),
-    h("td", { class: "number" }, lagEvents === 0 ? "–" : count(lagEvents)),
+    h("td", { class: "number with-peers" }, lagEvents === 0 ? "–" : count(lagEvents)),
   );
 }

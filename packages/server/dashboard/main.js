@@ -1,6 +1,7 @@
 import { h, setText } from "./dom.js";
 import { ends, plain, span } from "./format.js";
 import { groupPage } from "./group.js";
+import { isAlone } from "./members.js";
 import { overviewPage } from "./overview.js";
 import { refusalsPage } from "./refusals.js";
 import { openLink, signInPage, signOut } from "./sign-in.js";
@@ -65,6 +66,7 @@ function listen() {
     const overview = JSON.parse(data);
     app.overview = overview;
     showNode(overview);
+    main.classList.toggle("alone", isAlone(overview));
     page?.update?.(overview);
   });
   stream.addEventListener("error", ({ data }) => {

@@ -10,6 +10,11 @@ const COLUMNS = [
   { name: "Version", class: "number roomy" },
 ];
 
+/** Whether a node is a single server. A program has no member list, so one with an address may only miss its peers. */
+export function isAlone({ peers, members, addresses }) {
+  return peers.length === 0 && (members.length === 0 ? addresses.length === 0 : members.length === 1);
+}
+
 export function memberList({ members, rosterProblems, now }) {
   const rows = members.map(({ peer, name, state, since, behindGroups, version }) =>
     h(

@@ -2,7 +2,7 @@ import { h, setText, svg } from "./dom.js";
 import { feedList } from "./feeds.js";
 import { ago, bytes, count, ends, rate } from "./format.js";
 import { groupsCard } from "./groups.js";
-import { memberList } from "./members.js";
+import { isAlone, memberList } from "./members.js";
 import { refusalList, userList } from "./users.js";
 
 export function overviewPage(app) {
@@ -40,13 +40,13 @@ export function overviewPage(app) {
     tiles.element,
     members,
     feeds,
+    access,
     h(
       "div",
       { class: "columns" },
       peersCard,
       h("section", { class: "card", "aria-labelledby": "notices" }, h("h2", { id: "notices" }, "Notices"), notices),
     ),
-    access,
     groups.element,
   );
   return {
@@ -54,7 +54,7 @@ export function overviewPage(app) {
     update(overview) {
       tiles.update(overview);
       fleet.hidden = overview.fleet === undefined;
-      peersCard.hidden = !fleet.hidden;
+      peersCard.hidden = isAlone(overview);
       if (!fleet.hidden) setText(fleet, fleetNote(overview));
       members.hidden = overview.members.length < 2 && overview.rosterProblems.length === 0;
       members.replaceChildren(...memberList(overview));
@@ -86,12 +86,12 @@ class Tiles {
   #chart = svg("svg", { class: "spark", viewBox: "0 0 120 32", preserveAspectRatio: "none", "aria-hidden": "true" });
 
   constructor() {
-    const tile = (name) => {
+    const tile = (name, style = "") => {
       const value = h("p", { class: "value" }, "–");
       const note = h("p", { class: "note" });
       this.#values.set(name, value);
       this.#notes.set(name, note);
-      return h("div", { class: "tile" }, h("h2", {}, name), value, note);
+      return h("div", { class: `tile ${style}` }, h("h2", {}, name), value, note);
     };
     const events = tile("Events per second");
     events.append(this.#chart);
@@ -99,7 +99,9 @@ class Tiles {
       "section",
       { class: "tiles", "aria-label": "At a glance" },
       events,
-      ...["Groups", "Events", "Stored", "Behind peers", "Peers"].map(tile),
+      ["Groups", "Events", "Stored"].map((name) => tile(name)),
+      ["Behind peers", "Peers"].map((name) => tile(name, "with-peers")),
+      ["Users", "Refused writes"].map((name) => tile(name, "without-peers")),
     );
   }
 
@@ -118,6 +120,10 @@ class Tiles {
     const ofPeers =
       missing === 0 ? `${count(watchers)} watching here` : `${missing} of ${overview.members.length} members missing`;
     this.#set("Peers", count(peers.length), ofPeers, missing > 0);
+    this.#set("Users", count(overview.userCount), `${count(watchers)} watching here`);
+    const [latest] = overview.refusals;
+    const ofRefusals = latest === undefined ? "since the start" : `latest ${ago(latest.at, new Date(overview.now))}`;
+    this.#set("Refused writes", count(overview.refusalCount ?? 0), ofRefusals);
     this.#draw(rates);
   }
 

@@ -1,7 +1,8 @@
 import { h, setText } from "./dom.js";
 import { count, plain } from "./format.js";
+import { keyText } from "./keys.js";
 
-const COLUMNS = ["Time", "User", "Group", "Reason"];
+const COLUMNS = ["Time", "User", "Group", "Key", "Reason"];
 
 /** All refused writes that the server keeps. */
 export function refusalsPage(app) {
@@ -31,7 +32,7 @@ export function refusalsPage(app) {
       h(
         "div",
         { class: "scroll", tabindex: "0", role: "region", "aria-label": "Refused writes" },
-        h("table", {}, h("thead", {}, head), body),
+        h("table", { class: "stacked" }, h("thead", {}, head), body),
       ),
       h("div", { class: "bar" }, summary),
     ),
@@ -41,8 +42,8 @@ export function refusalsPage(app) {
 
   function draw() {
     const wanted = search.value.toLowerCase();
-    const found = refusals.filter(({ user, group, reason }) =>
-      `${user} ${group} ${reason}`.toLowerCase().includes(wanted),
+    const found = refusals.filter(({ user, group, entry, reason }) =>
+      `${user} ${group} ${entryText(entry)} ${reason}`.toLowerCase().includes(wanted),
     );
     body.replaceChildren(...found.map(row));
     setText(
@@ -72,14 +73,21 @@ export function refusalsPage(app) {
   };
 }
 
-function row({ at, user, group, reason, count: attempts }) {
+function entryText(entry) {
+  return typeof entry === "string" ? keyText(entry) : "";
+}
+
+function row({ at, user, group, entry, reason, count: attempts }) {
+  const text = (label, content) => h("td", { class: "text", "data-label": label }, content);
+  const time = h("time", { title: new Date(at).toISOString() }, new Date(at).toLocaleString());
   return h(
     "tr",
     {},
-    h("td", {}, h("time", { title: new Date(at).toISOString() }, new Date(at).toLocaleString())),
-    h("th", { scope: "row" }, plain(user)),
-    h("td", { class: "text" }, h("a", { href: `#/group/${encodeURIComponent(group)}` }, plain(group))),
-    h("td", { class: "text" }, plain(reason)),
-    h("td", { class: "number" }, count(attempts)),
+    h("td", { "data-label": "Time" }, time),
+    h("th", { scope: "row", "data-label": "User" }, plain(user)),
+    text("Group", h("a", { href: `#/group/${encodeURIComponent(group)}` }, plain(group))),
+    text("Key", plain(entryText(entry))),
+    text("Reason", plain(reason)),
+    h("td", { class: "number", "data-label": "Attempts" }, count(attempts)),
   );
 }

@@ -225,7 +225,7 @@ export class UserWrites {
   #raise(user: User, group: GroupId, objection: Objection | undefined): void {
     if (objection === undefined) return;
     const { reason } = objection;
-    this.guard.refused(user.id, group, reason);
+    this.guard.refused(user.id, group, reason, objection.entry);
     const what = `a write of user ${JSON.stringify(user.id)} to group ${formatGroupId(group)}`;
     if (this.#notices.take(1, performance.now()))
       this.#driver.notice("WRITE_REFUSED", `refused ${what}: ${reason}`, { group, reason });

@@ -7,6 +7,8 @@ export interface RecentRefusal {
   readonly user: string;
   readonly group: GroupId;
   readonly reason: string;
+  /** The key or row of the latest attempt, if a check has refused one. */
+  readonly entry?: string;
   /** How often this user was refused in this group for this reason. A client repeats a write that waits. */
   readonly count: number;
 }
@@ -21,14 +23,14 @@ export class RefusalLog {
   readonly #entries = new Map<string, RecentRefusal>();
   readonly #ofUser = new Map<string, Set<string>>();
 
-  add(at: number, user: string, group: GroupId, wholeReason: string): void {
+  add(at: number, user: string, group: GroupId, wholeReason: string, entry?: string): void {
     const reason = wholeReason.slice(0, REASON_LENGTH_MAX);
     const name = JSON.stringify([user, encodeGroupId(group), reason]);
     const count = (this.#entries.get(name)?.count ?? 0) + 1;
     this.#remove(name);
     const own = this.#ofUser.get(user) ?? new Set();
     this.#ofUser.set(user, own.add(name));
-    this.#entries.set(name, { at, user, group, reason, count });
+    this.#entries.set(name, { at, user, group, reason, count, ...(entry !== undefined && { entry }) });
     const [oldest = ""] =
       own.size > USER_REFUSALS_MAX ? own : this.#entries.size > REFUSALS_MAX ? this.#entries.keys() : [];
     this.#remove(oldest);

@@ -40,6 +40,8 @@ export interface Objection {
   /** `invalid`: the writer rolls back. `unavailable`: it keeps the write. `failed`: a check has thrown. */
   readonly cause: "invalid" | "unavailable" | "failed";
   readonly reason: string;
+  /** The key of the map entry or row that a check has refused. */
+  readonly entry?: string;
   /** The size limit, if that is the reason and the writer keeps the write. */
   readonly bytesMax?: number | undefined;
 }
@@ -252,7 +254,8 @@ export class WriteGuard {
   #ask(check: Check, change: CheckedEntry<unknown>, values?: ValuesAfter): Objection | undefined {
     try {
       const reason = reasonOf(check, change, values);
-      return reason === undefined ? undefined : { cause: "invalid", reason };
+      if (reason === undefined) return undefined;
+      return { cause: "invalid", reason, ...(check.isKeyed && { entry: change.key }) };
     } catch (error) {
       return this.#failed(error, change.group);
     }
@@ -269,8 +272,8 @@ export class WriteGuard {
       environment.notice("CHECK_FAILED", `group ${formatGroupId(group)}: ${message}`, group);
   }
 
-  refused(user: string, group: GroupId, reason: string): void {
-    this.refusals.add(this.#environment.now(), user, group, reason);
+  refused(user: string, group: GroupId, reason: string, entry?: string): void {
+    this.refusals.add(this.#environment.now(), user, group, reason, entry);
   }
 
   /** Runs `write`, and reports what it has changed in a loaded group. `actor` is the writer, unless that is this node. */

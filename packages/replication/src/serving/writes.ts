@@ -42,7 +42,7 @@ const SEARCHED_ACTORS_MAX = 256;
 /** In a refusal, stands for a whole epoch or the deletion that precedes it. */
 const NO_EVENT: Dot = { actor: parseActor("0".repeat(32)), seq: 0 };
 
-type Objection = Pick<Refusal, "cause" | "reason" | "bytesMax">;
+type Objection = Pick<Refusal, "cause" | "reason" | "bytesMax"> & { readonly entry?: string | undefined };
 
 const ROOT_DELETED: Objection = { cause: "invalid", reason: "it is a subdocument of a deleted document" };
 
@@ -93,7 +93,7 @@ export class ClientWrites {
       (isAlive ? guard.judgeType(ref.key, ref.type, undefined) : undefined) ??
       (ended && guard.judgeDeletion(user, ended));
     if (objection !== undefined)
-      this.refuseEvent(client, ref, NO_EVENT, { cause: "invalid", reason: objection.reason });
+      this.refuseEvent(client, ref, NO_EVENT, { cause: "invalid", reason: objection.reason, entry: objection.entry });
     return objection === undefined;
   }
 
@@ -250,13 +250,13 @@ export class ClientWrites {
   refuseRun(client: Client, group: Group, ref: GroupRef, run: Run, refused: RefusedEvent): void {
     const { cause, reason, bytesMax } = refused;
     if (cause === "failed") return;
-    this.refuseEvent(client, ref, refused, { cause, reason, bytesMax });
+    this.refuseEvent(client, ref, refused, { cause, reason, bytesMax, entry: refused.entry });
     if (client.user !== undefined) this.lookAhead(client, group, ref, run);
   }
 
   lookAhead(client: Client, group: Group, ref: GroupRef, run: Run): void {
     for (const refused of this.checks.lookAhead(client, userOf(client, ref.key), group, run))
-      this.refuseEvent(client, ref, refused, { cause: "invalid", reason: refused.reason });
+      this.refuseEvent(client, ref, refused, { cause: "invalid", reason: refused.reason, entry: refused.entry });
   }
 
   apply(client: Client, user: User, group: Group, { group: ref, wants }: Events, run: Run): void {
@@ -282,13 +282,13 @@ export class ClientWrites {
       encodeAnyMessage({ kind: "refusal", key: ref.key, epoch: ref.epoch, actor, seq, ...objection }),
       ref.key,
     );
-    this.#refuse(client, ref, objection.reason);
+    this.#refuse(client, ref, objection.reason, objection.entry);
   }
 
-  #refuse(client: Client, { key }: GroupRef, reason: string): void {
+  #refuse(client: Client, { key }: GroupRef, reason: string, entry?: string): void {
     client.tell({ kind: "access", level: "refused", selection: key });
     const user = client.user === undefined ? "" : userOf(client, key).id;
-    this.#environment.guard.refused(user, decodeGroupKey(key), reason);
+    this.#environment.guard.refused(user, decodeGroupKey(key), reason, entry);
     const what = `a write of user ${JSON.stringify(user)} to group ${formatGroupId(decodeGroupKey(key))}`;
     this.#environment.notice("WRITE_REFUSED", `refused ${what}: ${reason}`, client);
   }

@@ -25,6 +25,7 @@ const FILES: readonly (readonly [path: string, file: string, type: keyof typeof 
     "groups",
     "group",
     "rows",
+    "keys",
     "refusals",
     "sign-in",
   ].map((name) => [`/dashboard/${name}.js`, `${name}.js`, "js"] as const),

@@ -43,8 +43,8 @@ test("HTTP requests are listed once each, whatever has refused them", async () =
   expect(await listed()).toMatchObject([
     { user: "ann", group: "m/1", reason: "this needs the permission to delete the group", count: 1 },
     { user: expect.stringMatching(/^token ./), reason: expect.stringContaining("scope"), count: 1 },
-    { user: "bob", reason: MAY_NOT_WRITE, count: 2 },
-    { user: "ann", reason: "no bad words", count: 1, at: expect.any(Number) },
+    { user: "bob", reason: MAY_NOT_WRITE, entry: null, count: 2 },
+    { user: "ann", reason: "no bad words", entry: "k", count: 1, at: expect.any(Number) },
   ]);
   expect(JSON.stringify(await listed())).not.toContain(READ_TOKEN);
   expect((await call("GET", "/v1/dashboard/refusals", { token: "ann" })).status).toBe(403);

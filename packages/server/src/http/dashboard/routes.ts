@@ -84,6 +84,7 @@ const refusalsSchema = exactObject({
       user: { type: "string" },
       group: { type: "string" },
       reason: { type: "string" },
+      entry: { type: ["string", "null"], description: "The stored key that a check refused in the latest attempt" },
       count: { type: "integer", description: "Attempts of this user in this group with this reason" },
     }),
   },

@@ -16,6 +16,7 @@ interface ListedRefusal {
   readonly user: string;
   readonly group: string;
   readonly reason: string;
+  readonly entry: string | null;
   readonly count: number;
 }
 
@@ -34,7 +35,9 @@ const REFUSALS_SHOWN = 30;
 
 /** The newest first. */
 export function listRefusals({ guard }: UserWrites): ListedRefusal[] {
-  return guard.refusals.list().map((refusal) => ({ ...refusal, group: formatGroupId(refusal.group) }));
+  return guard.refusals
+    .list()
+    .map((refusal) => ({ ...refusal, group: formatGroupId(refusal.group), entry: refusal.entry ?? null }));
 }
 
 export function usersOverview(node: Node, userWrites: UserWrites): UsersOverview {
