@@ -151,7 +151,7 @@ export class Node extends BaseNode {
   async recover(options: RecoverOptions = {}): Promise<RecoveryReport> {
     this.#driver.checkOpen();
     checkNames("recover", options, RECOVER_OPTIONS);
-    return await recoverGroups(
+    const report = await recoverGroups(
       {
         checkOpen: () => this.#driver.checkOpen(),
         groups: () => this.#driver.core.groups.views(),
@@ -165,6 +165,8 @@ export class Node extends BaseNode {
       },
       options,
     );
+    const damage = this.#driver.storage.foundDamage?.() ?? [];
+    return damage.length === 0 ? report : { ...report, damage };
   }
 
   /**

@@ -67,6 +67,11 @@ export interface RecoveryReport {
   readonly degraded: readonly GroupStatus[];
   /** Stored but not readable; left as they are. */
   readonly failed: readonly GroupStatus[];
+  /**
+   * The damaged records and files that the storage has found since the start; absent if there are none. A damaged
+   * file can lose writes and whole groups that no other field names.
+   */
+  readonly damage?: readonly Damage[];
   /** Groups whose type this node lacks. */
   readonly unknown: readonly GroupStatus[];
   /** States of superseded epochs that were moved aside; see `Node.superseded`. */

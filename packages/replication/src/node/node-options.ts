@@ -95,7 +95,7 @@ export interface NodeOptions<Word extends string = never> {
   readonly types?: readonly AnyCrdtType[];
   /**
    * The storage: a backend, a group storage, or, after an import of `coppice/registry`, a URI such as `level:./data` or
-   * an options object. A backend's damage is reported as the notice `STORAGE_DAMAGED`; a group storage reports it to
+   * an options object. Damage is reported as the notice `STORAGE_DAMAGED`, unless a group storage has
    * its own `onDamage`. Default: memory, which is lost with the process.
    */
   readonly storage?: NodeStorage;

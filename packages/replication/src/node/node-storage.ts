@@ -20,14 +20,17 @@ export async function resolveStorage(storage: NodeStorage = memoryStorage()): Pr
 /** Makes the store on a backend. */
 export type StoreFactory<Store> = (backend: StorageBackend, options: GroupStoreOptions) => Store;
 
-/** The store on a backend, whose damage `onDamage` is told of; or a ready group storage, which tells it its own way. */
+/** The store on a backend, or a ready group storage. Either reports its damage to `onDamage`. */
 export function groupStorage<Store>(
   storage: StorageBackend | GroupStorage,
   createStore: StoreFactory<Store>,
   onDamage: (damage: Damage) => void,
 ): Store | GroupStorage {
   if (storage instanceof StorageBackend) return createStore(storage, { onDamage });
-  if (typeof storage === "object" && storage !== null && typeof storage.listGroups === "function") return storage;
+  if (typeof storage === "object" && storage !== null && typeof storage.listGroups === "function") {
+    storage.reportDamageTo?.(onDamage);
+    return storage;
+  }
   const message = 'storage must be a backend, such as memoryStorage() or levelStorage("./data")';
   throw invalid(`${message}; createNode also takes a URI such as "level:./data"`);
 }

@@ -150,6 +150,8 @@ export interface RecoveryBody {
   readonly degraded: readonly GroupBody[];
   readonly failed: readonly GroupBody[];
   readonly unknown: readonly GroupBody[];
+  /** Releases up to 0.3.0 do not send it. */
+  readonly damage?: readonly string[];
 }
 
 /** `GET /v1/tokens` */

@@ -98,7 +98,7 @@ const SPACES: readonly string[] = [
 ];
 const SINGLE_KEYS: readonly string[] = [...NODE_KEYS, TAILS_KEY];
 const INVENTORY = "groups";
-const MOVED_EARLIER = "moved aside by an earlier repair";
+const MOVED_EARLIER = "moved aside by an earlier repair or start";
 const FIRST_CHARACTER = 0x21;
 const LAST_CHARACTER = 0x7e;
 

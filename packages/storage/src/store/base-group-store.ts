@@ -45,6 +45,8 @@ import { sweepGroup } from "./sweep.ts";
 import type { Inventory } from "./inventory.ts";
 import type { Refusal } from "./commit-batches.ts";
 
+const DAMAGE_KEPT_MAX = 1000;
+
 /**
  * The store of a client, and the base of that which `createGroupStore` makes.
  *
@@ -56,9 +58,14 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   readonly #loader: GroupLoader;
   protected readonly codec: Codec;
   protected readonly now: () => number;
-  protected readonly onDamage: (damage: Damage) => void;
+  protected readonly onDamage: (damage: Damage) => void = (damage) => {
+    if (this.#damage.length < DAMAGE_KEPT_MAX) this.#damage.push(damage);
+    this.#damageListener?.(damage);
+  };
+  #damage: Damage[] = [];
+  readonly #hasOwnListener: boolean;
   /** Undefined where nobody listens, who would be told of it the next time. */
-  readonly #tellEngine: ((damage: Damage) => void) | undefined;
+  #damageListener: ((damage: Damage) => void) | undefined;
   protected readonly states: WriteStateCache;
   protected readonly reads: GroupReads = new GroupReads();
   protected readonly queue: Turns = new Turns();
@@ -83,8 +90,16 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     });
     this.codec = codec;
     this.now = options.now ?? Date.now;
-    this.onDamage = options.onDamage ?? (() => undefined);
-    this.#tellEngine = options.onDamage;
+    this.#damageListener = options.onDamage;
+    this.#hasOwnListener = options.onDamage !== undefined;
+  }
+
+  foundDamage(): readonly Damage[] {
+    return [...this.#damage];
+  }
+
+  reportDamageTo(listener: (damage: Damage) => void): void {
+    if (!this.#hasOwnListener) this.#damageListener = listener;
   }
 
   durability(_id: GroupId): ReturnType<GroupStorage["durability"]> {
@@ -113,7 +128,8 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     await this.#forgetAll();
     await this.engine.tails.open();
     await this.engine.inventory?.open();
-    await tellRotten(this.backend, this.#tellEngine);
+    this.#damage = [];
+    await tellRotten(this.backend, this.#damageListener && this.onDamage);
     // Deletions that a crash kept from being swept.
     for await (const page of this.backend.scan({ prefix: SWEEP_SPACE, values: false })) {
       for (const { key } of page) {

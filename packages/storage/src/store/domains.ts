@@ -7,6 +7,7 @@ import { StorageError } from "../error.ts";
 import { domainOf, encodeGroupId, type GroupId } from "../group-id.ts";
 import type {
   CatalogueRow,
+  Damage,
   GroupCommit,
   GroupContents,
   GroupHistory,
@@ -89,6 +90,7 @@ export class Domains implements GroupStorage {
   readonly #fallback: DomainConfig;
   readonly #configs = new Map<string, DomainConfig>();
   readonly #routes = new Map<StorageBackend, Route>();
+  #damageListener: ((damage: Damage) => void) | undefined;
   readonly #lifecycle = new Lifecycle();
   /** Set while a node runs on it. */
   #node: NodePlacement | undefined;
@@ -186,6 +188,15 @@ export class Domains implements GroupStorage {
   durability(id: GroupId): { readonly durable: boolean; readonly sync: boolean; readonly buffered?: boolean } {
     const { adapter, inMemory } = this.domainConfig(domainOf(id));
     return inMemory ? { ...durabilityOf(adapter), buffered: true } : durabilityOf(adapter);
+  }
+
+  foundDamage(): readonly Damage[] {
+    return [...this.#routes.values()].flatMap(({ store }) => store.foundDamage?.() ?? []);
+  }
+
+  reportDamageTo(listener: (damage: Damage) => void): void {
+    this.#damageListener = listener;
+    for (const { store } of this.#routes.values()) store.reportDamageTo?.(listener);
   }
 
   async open(options: { signal?: AbortSignal } = {}): Promise<void> {
@@ -444,6 +455,7 @@ export class Domains implements GroupStorage {
     const behind = { autoSaveMs, ...(onError && { onError }), ...(schedule && { schedule }) };
     const backend = inMemory ? writeBehind(adapter, behind) : adapter;
     const store = createGroupStore(backend, options);
+    if (this.#damageListener !== undefined) store.reportDamageTo?.(this.#damageListener);
     const route = { backend, store, opening: store.open({ ...(signal && { signal }) }), closing: undefined };
     this.#routes.set(adapter, route);
     return route;

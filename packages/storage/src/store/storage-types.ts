@@ -232,6 +232,10 @@ export interface GroupStorage extends AsyncDisposable {
    * commit without `sync` is lost in a crash before the next save.
    */
   durability(id: GroupId): { readonly durable: boolean; readonly sync: boolean; readonly buffered?: boolean };
+  /** The damage that was found since it was opened, up to 1 000 entries for each backend. */
+  foundDamage?(): readonly Damage[];
+  /** Sets a listener that stands in for a missing option `onDamage`. A node calls this before `open`. */
+  reportDamageTo?(listener: (damage: Damage) => void): void;
   /** Opens the backends, takes their writer locks (`LOCKED` when another process holds one). */
   open(options?: { signal?: AbortSignal }): Promise<void>;
   /** Commits atomically; with `sync`, resolves once it is on stable storage. */

@@ -356,5 +356,6 @@ function describe(report: RecoveryBody): string {
   for (const kind of ["degraded", "failed", "unknown"] as const) {
     for (const { id, type } of report[kind]) lines.push(`${kind.padEnd(9)} ${printable(id)} (${type})`);
   }
+  for (const damage of report.damage ?? []) lines.push(`damaged   ${printable(damage)}`);
   return `${lines.join("\n")}\n`;
 }

@@ -108,6 +108,7 @@ function repairCommand(program: Command, { streams }: CliContext): void {
         `${figure(before.damaged)} damaged before, ${figure(after.damaged)} now, ${counted(degraded.length, "group")} to get from peers\n`,
       );
       for (const group of degraded) streams.out(`degraded  ${printable(group)}\n`);
+      if (enginesOf(before).length > 0) streams.out("a damaged file may have held other groups too\n");
     }
     if (after.damaged > 0)
       throw new CliError(EXIT.unavailable, "CORRUPT", `${subjectOf(options)} still has damaged records`);

@@ -1,4 +1,5 @@
 import type { GroupStatus, RecoveryReport } from "@coppice/replication";
+import { formatGroupId } from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
 import { type RecoveryBody, groupBody } from "../api.ts";
 import type { RouteContext } from "../groups/context.ts";
@@ -29,6 +30,7 @@ const responseSchema = exactObject({
   degraded: listSchema("Loaded from an older snapshot or an incomplete journal: peers may have more"),
   failed: listSchema("Stored but not readable; left as they are"),
   unknown: listSchema("Of a type that this node does not have"),
+  damage: { type: "array", items: { type: "string" }, description: "Damaged records and files found since the start" },
 });
 
 /** Loading every stored group. */
@@ -64,6 +66,9 @@ function recoveryBody(report: RecoveryReport): RecoveryBody {
     degraded: listed(report.degraded),
     failed: listed(report.failed),
     unknown: listed(report.unknown),
+    damage: (report.damage ?? []).map(({ id, reason }) =>
+      id === undefined ? reason : `${formatGroupId(id)}: ${reason}`,
+    ),
   };
 }
 
