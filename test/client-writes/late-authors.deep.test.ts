@@ -271,6 +271,8 @@ it("an undo counts although a part of its step is outdated", () =>
     expect(rows).toEqual(["q.z"]);
   }));
 
+// An undo adds counters and logs again under new ids. Its copy would double those that another user's void pair has
+// left in place. So all pairs of a group must be void, or none.
 it.for(["ann cat bob", "ann bob cat"])("three undone deletions of a row double nothing: %s", (order) =>
   onSite(async (site) => {
     await site.serve();
@@ -315,6 +317,8 @@ it.for([1, 2, 3, 4, 5])("nobody repeats the deletion of a move that a second reb
   }, seed),
 );
 
+// A missing removal may be refused, or be part of an undone pair. So a write is left out only if the write that has
+// replaced it is known to count.
 it("a late write counts if its author's own deletion of the key is refused", () =>
   onSite(async (site) => {
     await site.serve();
@@ -377,6 +381,9 @@ it.for(["increment", "update"] as const)("an %s is listed if its row has only th
   }),
 );
 
+// A missing write of an absent author may be a deletion, which calls for a copy of the undo, or an increment, which a
+// copy would double. Without tombstones, both leave the same state. So the deletion counts, and the undoer keeps the
+// former state.
 it.for(["ann bob", "bob ann"])("a deletion counts beside another user's undone one: %s", (order) =>
   onSite(async (site) => {
     await site.serve();
@@ -403,6 +410,8 @@ it.for(["ann bob", "bob ann"])("a deletion counts beside another user's undone o
   }),
 );
 
+// Any lost write may have made the value that the call has found, and a closure cannot be run again to find out.
+// Repeating the call is safe.
 it("a deletion that has found nothing is not acknowledged if a restore brings the key back", () =>
   onSite(async (site) => {
     const type = lwwMap<number>();

@@ -44,6 +44,8 @@ function outcomeOf(isRefused: boolean, write: (ann: Device, site: Site) => Promi
   });
 }
 
+// These writes are not sent, because the deletion may have taken the place of parts of transactions. Until the refusal,
+// the state waits in a note: applications would offer a set-aside one to the user.
 it.for(["never", "before the deletion", "after the deletion"])(
   "unsent writes are set aside if the deletion of their group is refused, with a restart %s",
   async (restart) => {
@@ -196,6 +198,7 @@ it.for(["before", "after"])(
   },
 );
 
+// A retry would double the write in the move's target.
 it("a write is acknowledged with the deletion, because a move may have carried it on", async () => {
   await withRows(false, async (site, { node, cards }) => {
     site.network.partition("ann", "server");
@@ -461,6 +464,9 @@ it.for([false, true])(
   },
 );
 
+// The deletion is rolled back, because it must not count under the next user's rights. It has erased the parts of moves
+// that remove rows, so their other parts are set aside. If that user may not read the group, the deletion waits,
+// because a rollback would show the state.
 it("the next user's recreation does not make the deletion count", async () => {
   const write = async (ann: Device, site: Site) => {
     await ann.node.delete(P);

@@ -57,6 +57,8 @@ it.for([
   }),
 );
 
+// This holds even if the server has an older row under that key, because the row may have been moved away and back. A
+// row does not show whether a move or an undo has inserted it.
 it("an update inserts no row whose move is lost, also after a transaction that has updated it", () =>
   onSite(async (site) => {
     await site.serve();

@@ -143,6 +143,8 @@ function outcomeOf(kind: string, meanwhile?: Meanwhile) {
 
 const kinds = Object.keys(KINDS);
 
+// The author repeats the removal. Setting aside every write that another member may hold would withdraw confirmed
+// writes whenever a member is lost for good.
 it.for(kinds)("a removal from %s outlasts the return of the original", { tags: "deep" }, async (kind) => {
   for (const meanwhile of [undefined, "closes", "restarts", "is offline"] as const)
     expect([meanwhile, await outcomeOf(kind, meanwhile)]).toEqual([meanwhile, "early first kept lacking"]);

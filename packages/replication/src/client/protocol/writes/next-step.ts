@@ -60,12 +60,12 @@ export function nextStep(facts: Facts): Step {
   if (facts.isInDoubt === true && plan === "fenced" && mayWrite) return "wait-for-others"; // 20
   // The user may be a writer again when the write arrives, and then it counts.
   const needsFence = isForbidden && mayRead && facts.hasSent;
-  if (needsFence && plan === "none") return "plan"; // 21
+  if (needsFence && plan === "none") return "plan"; // 21a
   if (answer === undefined && !mayRead) {
-    if (facts.mayConfirm && plan !== "fenced") return plan === "none" ? "plan" : "request-fence"; // 21
-    return owes || facts.isLacking ? "set-aside" : "send"; // 21
+    if (facts.mayConfirm && plan !== "fenced") return plan === "none" ? "plan" : "request-fence"; // 21b
+    return owes || facts.isLacking ? "set-aside" : "send"; // 21c
   }
-  if (answer === undefined) return plan === "unfenced" ? "request-fence" : "request-state"; // 21
+  if (answer === undefined) return plan === "unfenced" ? "request-fence" : "request-state"; // 21d
   if (answer === "partial") return "wait-for-state"; // 22
   if ((isForbidden && !(needsFence && answer === "stale")) || isBarredDeletion) return "set-aside"; // 23
   if (answer === "stale") return "wait-for-state"; // 24
