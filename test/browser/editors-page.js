@@ -25,11 +25,11 @@ const props = { node, id, create, user: { name, color: "#0e7490" } };
 const show = (component, more) =>
   createRoot(main).render(createElement(StrictMode, null, createElement(component, { ...props, ...more })));
 const RECIPES = {
-  tiptap: () => import("recipe:tiptap.js"),
-  blocknote: () => import("recipe:blocknote.js"),
-  codemirror: () => import("recipe:codemirror.js"),
-  quill: () => import("recipe:quill.js"),
+  tiptap: () => import("recipe:tiptap.ts"),
+  blocknote: () => import("recipe:blocknote.ts"),
+  codemirror: () => import("recipe:codemirror.ts"),
+  quill: () => import("recipe:quill.ts"),
 };
-if (editor === "automerge") await (await import("recipe:automerge.js")).open(main, node, id, create);
-else if (editor === "lexical") show((await import("recipe:lexical.jsx")).Document);
-else show((await import("recipe:document.jsx")).Document, { recipe: await RECIPES[editor]() });
+if (editor === "automerge") await (await import("recipe:automerge.ts")).open(main, node, id, create);
+else if (editor === "lexical") show((await import("recipe:lexical.tsx")).Document);
+else show((await import("recipe:document.tsx")).Document, { recipe: await RECIPES[editor]() });

@@ -14,7 +14,7 @@ import { PageServer, bundlePage } from "./page-server.ts";
 
 const guide = readFileSync(join(import.meta.dirname, "../../docs/guides/editors.md"), "utf8");
 const recipes = new Map(
-  [...guide.matchAll(/^```jsx?\n\/\/ (\S+)\n(.*?)^```$/gms)].map(([, name = "", code]) => [pathOf(name), code]),
+  [...guide.matchAll(/^```tsx?\n\/\/ (\S+)\n(.*?)^```$/gms)].map(([, name = "", code]) => [pathOf(name), code]),
 );
 
 function pathOf(name: string): string {

@@ -1,14 +1,16 @@
 /** Pages of different users in Chromium, and their servers in processes of their own. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, realpath, symlink, writeFile } from "node:fs/promises";
 import { type Server, createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import { SignJWT, exportJWK, generateKeyPair } from "jose";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { Daemon, coppice, temporaryDirectory } from "../daemon/daemon.test-support.ts";
+import { freePort } from "../support/attached-server.ts";
+import { runnableFilesOf, snippetsOf } from "../support/snippets.ts";
 import { NO_CHROMIUM, Profile, findChromium, newDevice } from "./chromium.ts";
 import { PageServer, bundlePage } from "./page-server.ts";
 
@@ -53,37 +55,43 @@ describe.skipIf(executable === undefined)(name, { timeout: 600_000 }, () => {
   }
 
   test("the server and the page of docs/guides/access.md work together", async () => {
-    const manual = await readFile(join(import.meta.dirname, "../../docs/guides/access.md"), "utf8");
-    const reserved = [createServer(), createServer()];
-    const [gateway, accounts] = await Promise.all(reserved.map(listen));
-    const [server = "", page = ""] = [...manual.matchAll(/^```js\n(.*?)^```$/gms)].map(([, code = ""]) =>
-      code.replaceAll(/7475|3000/g, (port) => String(port === "7475" ? gateway : accounts)),
+    const [cwd, port] = [await temporaryDirectory(), await freePort()];
+    await mkdir(join(cwd, "node_modules"));
+    for (const name of ["coppice", "jose", "vite"])
+      await symlink(
+        await realpath(join(import.meta.dirname, "../node_modules", name)),
+        join(cwd, "node_modules", name),
+      );
+    // Vite bundles an installed package by itself, but not a linked one.
+    await writeFile(
+      join(cwd, "vite.config.mjs"),
+      'export default { optimizeDeps: { include: ["coppice", "coppice/tabs"] } };',
     );
-    for (const code of [server, page]) expect(code.split("\n").length).toBeLessThan(60);
-    // Where the packages are found.
-    const folder = join(import.meta.dirname, "../.tsbuild", `access-${process.pid}`);
-    await mkdir(folder, { recursive: true });
-    onTestFinished(() => rm(folder, { recursive: true, maxRetries: 5 }));
-    await writeFile(join(folder, "page.js"), page);
-    const origin = await servePage(relative(import.meta.dirname, join(folder, "page.js")));
-    await writeFile(join(folder, "server.mjs"), server.replace("http://localhost:5173", origin));
-    for (const each of reserved) each.close();
-    const child = spawn(process.execPath, ["server.mjs"], { cwd: folder, stdio: ["ignore", "pipe", "inherit"] });
-    onTestFinished(() => void child.kill("SIGKILL"));
-    expect(String(await Promise.race([once(child.stdout, "data"), once(child, "exit")]))).toBe("ready\n");
+    const guide = "docs/guides/access.md";
+    for (const { file, code } of snippetsOf(guide)) if (file !== undefined) await writeFile(join(cwd, file), code);
+    await writeFile(join(cwd, "server.mjs"), (await runnableFilesOf(guide)).get("server.js") ?? "");
+    const env = { ...process.env, PORT: String(port) };
+    const child = spawn(process.execPath, ["server.mjs"], { cwd, env, stdio: ["ignore", "ignore", "inherit"] });
+    const exited = once(child, "exit");
+    onTestFinished(async () => void (child.kill("SIGKILL"), await exited));
+    const origin = `http://localhost:${port}`;
+    await expect.poll(async () => (await fetch(origin)).status).toBe(200);
 
     const [ann, bob] = [await visit(origin, ["ann", "ann's password"]), await visit(origin, ["bob", "bob's password"])];
+    for (const page of [ann, bob]) await page.getByText("Sign in").click();
     await shows(ann, "output").toBe("accepted, delete");
     await shows(bob, "output").toBe("accepted, write");
     await bob.fill("input", "picnic");
     await expect.poll(() => ann.inputValue("input")).toBe("picnic");
     for (const level of ["read", "none", "write"]) {
-      const body = JSON.stringify({ name: "ann", password: "ann's password", friend: "bob", level });
-      await fetch(`http://127.0.0.1:${accounts}/share`, { method: "POST", body });
+      await ann.request.post(`${origin}/api/share`, { data: { friend: "bob", level } });
       await shows(bob, "output").toBe(`accepted, ${level}`);
       await ann.fill("input", level);
       await expect.poll(() => bob.inputValue("input")).toBe(level === "none" ? "" : level);
     }
+    await Promise.all([bob.waitForEvent("load"), bob.getByText("Sign out").click()]);
+    expect((await bob.request.post(`${origin}/api/token`, { data: {} })).status()).toBe(403);
+    expect(await bob.evaluate("indexedDB.databases()")).toEqual([]);
   });
 
   test("two users type on while their node is killed, and while one loses the right to write", async () => {

@@ -5,7 +5,6 @@ import {
   appendFileSync,
   mkdirSync,
   mkdtempSync,
-  readFileSync,
   readdirSync,
   realpathSync,
   rmSync,
@@ -18,17 +17,13 @@ import { parseAst } from "vite";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import { ACCESS, freePort, writeThrough } from "../support/attached-server.ts";
+import { runnableFilesOf, snippetsOf } from "../support/snippets.ts";
 
 const root = join(import.meta.dirname, "../..");
 
-function blocksOf(page: string): string[] {
-  return Array.from(
-    readFileSync(join(root, page), "utf8").matchAll(/^```[jt]s\n(.*?)^```$/gms),
-    ([, code = ""]) => code,
-  );
-}
-
-const readmeBlock = (marker: string): string => blocksOf("README.md").find((code) => code.includes(marker)) ?? "";
+const servers = await runnableFilesOf("docs/guides/frameworks.md");
+const readmeBlock = (marker: string): string =>
+  snippetsOf("README.md").find(({ code }) => code.includes(marker))?.code ?? "";
 
 function project(): string {
   const folder = mkdtempSync(join(tmpdir(), "coppice-own-server-"));
@@ -38,10 +33,7 @@ function project(): string {
     symlinkSync(realpathSync(join(root, "examples/notes/node_modules", name)), join(folder, "node_modules", name));
   const files = { "package.json": '{ "type": "module" }', "access.js": ACCESS, "index.html": "Hello" };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-  for (const code of blocksOf("docs/guides/frameworks.md")) {
-    const name = /^\/\/ (\S+\.js)\n/.exec(code)?.[1];
-    if (name !== undefined) writeFileSync(join(folder, name), code);
-  }
+  for (const [name, code] of servers) writeFileSync(join(folder, name), code);
   return folder;
 }
 
@@ -67,7 +59,7 @@ test("the README's server takes a write", { tags: "deep" }, async () => {
   const [folder, port] = [project(), await freePort()];
   const given = `import { createServer } from "node:http";
     const httpServer = createServer((_, response) => response.end("Hello")).listen(process.env.PORT, "localhost");
-    const sessions = new Map([["ann", "Ann"]]);`;
+    const sessions = new Map([["ann", { id: "ann", rules: { write: [["board"]] } }]]);`;
   writeFileSync(join(folder, "server.js"), given + readmeBlock(".attach("));
   await start(folder, port, "server.js");
   expect(await writeThrough(port, "a")).toEqual({ a: true });

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
+import { snippetsOf } from "../support/snippets.ts";
 import { temporaryDirectory } from "../support/temporary.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -67,6 +68,17 @@ test(
   },
 );
 
+test("the first three examples of the README run as plain JavaScript, one after another", () => {
+  const examples = snippetsOf("README.md").filter(({ language }) => language === "ts");
+  expect(examples).toHaveLength(3);
+  const cwd = projectWith("");
+  for (const { code } of examples) {
+    writeFileSync(join(cwd, "example.mjs"), code);
+    const printed = execFileSync(process.execPath, ["example.mjs"], { cwd, encoding: "utf8", timeout: 120_000 });
+    expect(printed.trimEnd().split("\n")).toEqual(promisedOutput(code));
+  }
+});
+
 test("the server and the page of the README replicate, in at most eight statements", { tags: "deep" }, () => {
   const blocks = readFileSync(join(root, "README.md"), "utf8").matchAll(/^```js\n(.*?)^```$/gms);
   const [server = "", page = ""] = Array.from(blocks, ([, code]) => code ?? "");
@@ -83,7 +95,8 @@ test("the server and the page of the README replicate, in at most eight statemen
     const httpServer = createServer().listen(0, "127.0.0.1");
     await once(httpServer, "listening");
     const location = { href: "http://127.0.0.1:" + httpServer.address().port };
-    Object.assign(globalThis, { httpServer, location, sessions: new Map([["secret", "ann"]]), token: "secret" });
+    const sessions = new Map([["secret", { id: "ann", rules: { write: [["board"]] } }]]);
+    Object.assign(globalThis, { httpServer, location, sessions, token: "secret" });
     globalThis.userId = "ann";
     const board = await (await import("./server.js")).node.open(["board", "main"], lwwMap());
     board.subscribe(() => process.stdout.write(JSON.stringify(board.value()), () => process.exit()));

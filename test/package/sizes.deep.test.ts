@@ -36,6 +36,11 @@ const OUR_LIBP2P = /\/\.pnpm\/@?libp2p/;
 const PAGES: { name: string; program: string; without: RegExp; isLending?: boolean }[] = [
   { name: "client: one map", program: MAP, without: MEMBER_MODULES },
   {
+    name: "client: connectPage with one map",
+    program: use("lwwMap", "coppice") + use("connectPage", "coppice/tabs"),
+    without: MEMBER_MODULES,
+  },
+  {
     name: "client: one encrypted map",
     program: MAP + use("createKey, createKeyRing, reseal, sealStatus, sealed", "coppice/sealed"),
     without: MEMBER_MODULES,

@@ -11,6 +11,7 @@ import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 
 import { WebSocket } from "ws";
 import { NO_CHROMIUM, findChromium, launchBrowser } from "../browser/chromium.ts";
 import { ACCESS, freePort, writeThrough } from "../support/attached-server.ts";
+import { runnableFilesOf } from "../support/snippets.ts";
 import { bin, copyExample, environment, install, nodeOf, project, remove, run } from "./project.ts";
 
 const DENO_PERMISSIONS = ["read", "write", "env", "ffi", "sys", "net"].map((name) => `--allow-${name}`);
@@ -114,7 +115,8 @@ test.for(["turbopack", "webpack"])("Next.js with %s", async (bundler) => {
 
 /** Starts a server of docs/guides/frameworks.md in a directory of the project. Resolves to its port once `/` has `text`. */
 async function startOwnServer(file: string, directory: string, text: string): Promise<number> {
-  for (const name of ["sync.js", file]) copyExample("guides/frameworks.md", `// ${name}`, join(directory, name));
+  const examples = await runnableFilesOf("docs/guides/frameworks.md");
+  for (const name of ["sync.js", file]) writeFileSync(join(project, directory, name), examples.get(name) ?? "");
   const [cwd, port] = [join(project, directory), await freePort()];
   writeFileSync(join(cwd, "access.js"), ACCESS);
   rmSync(join(cwd, "data"), { recursive: true, force: true });

@@ -1,13 +1,15 @@
 import { spawnSync } from "node:child_process";
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { inspect } from "node:util";
 import { vi } from "vitest";
+import { snippetsOf } from "./snippets.ts";
 
 const root = join(import.meta.dirname, "..", "..");
 
 /** The pages whose TypeScript examples form one program. */
 export const PROGRAM_PAGES: readonly string[] = [
+  "guides/recovery.md",
   "guides/consistency.md",
   "guides/cluster-jobs.md",
   "guides/access.md",
@@ -34,10 +36,10 @@ export function promisedBy(program: string): string[] {
   return [...program.matchAll(/console\.log\(.*\);[ \t]*\/\/[ \t]*(.+)$/gm)].map(([, comment = ""]) => comment);
 }
 
-/** The TypeScript examples of a page, joined. */
+/** The TypeScript examples of a page that name no file, joined. */
 export async function programOf(page: string): Promise<string> {
-  const document = await readFile(join(root, "docs", page), "utf8");
-  return [...document.matchAll(/^```ts\n(.*?)^```$/gms)].map(([, code = ""]) => code).join("\n");
+  const parts = snippetsOf(`docs/${page}`).filter(({ language, file }) => language === "ts" && file === undefined);
+  return parts.map(({ code }) => code).join("\n");
 }
 
 /** Runs `fn` in a folder of its own, from which packages are found. */
