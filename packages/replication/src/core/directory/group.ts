@@ -19,6 +19,9 @@ import type { GroupEngine } from "../group/engine.ts";
 import type { ReleasedEngine } from "../group/released-engine.ts";
 import type { RestingGroup } from "./resting-group.ts";
 
+/** The first value of a field for a time. After a small integer, V8 would convert every group once one gets a real time. */
+const NO_TIME = Number.NEGATIVE_INFINITY;
+
 /** Where a group stands: known from the catalogue, being loaded, in memory, a tombstone, or not readable. */
 export type GroupPhase = "stored" | "loading" | "active" | "deleted" | "failed";
 
@@ -65,7 +68,7 @@ export class Group {
   /** Why it could not be loaded. */
   failure: unknown;
   /** When the newest snapshot was taken, in Unix milliseconds, and the engine's version then. */
-  declare snapshotAt: number;
+  snapshotAt: number = NO_TIME;
   snapshotVersion = 0;
   /** Of the newest snapshot as it is stored. */
   declare snapshotBytes: number;
@@ -74,14 +77,14 @@ export class Group {
   /** Bytes journalled since the newest snapshot. */
   declare journalBytes: number;
   /** While it is loaded: the time of the oldest of those events, and when this process journalled the first; Unix ms. */
-  journalAt = 0;
+  journalAt: number = NO_TIME;
   appendedAt: number | undefined;
   /** The engine's version when the last snapshot or end of the journal was stored. */
   checkpointVersion = 0;
   /** Open replicas; the group stays loaded while there is one. */
   handles = 0;
-  /** When it was last used, in Unix milliseconds. After a small integer, V8 would convert every group at its first use. */
-  usedAt: number = Number.NEGATIVE_INFINITY;
+  /** When it was last used, in Unix milliseconds. */
+  usedAt: number = NO_TIME;
   #issued: Issued | undefined;
   #watchers = 0;
   #isWatchedClosely = false;
@@ -94,6 +97,7 @@ export class Group {
     this.key = resting.key;
     this.#meta = resting.meta;
     this.snapshotAt = resting.snapshotAt;
+    this.journalAt = 0;
     this.snapshotBytes = resting.snapshotBytes;
     this.stateBytes = resting.snapshotBytes;
     this.journalBytes = resting.journalBytes;

@@ -94,6 +94,9 @@ export class TimeShares {
 
   /** Notes a request or message whose sender waits for its effect. */
   request(user: User, account: Account): void {
+    // The messages of one frame have arrived together, and count once.
+    if (this.#work?.account === account && this.#latest?.account === account && this.#latest.at > this.#work.startedAt)
+      return;
     if (!this.#isLight(user, account)) return;
     const [at, idle, latest] = [performance.now(), idleMs(), this.#latest];
     const added = Math.min(RESERVED_MS, RESERVED_GROWTH * (at - (latest?.at ?? 0)));
