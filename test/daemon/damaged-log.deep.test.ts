@@ -35,7 +35,16 @@ test.for([
   expect(warn.mock.calls.join().includes("STORAGE_DAMAGED")).toBe(warns);
 });
 
-test("so does the command", async () => {
-  const daemon = await Daemon.start(await damagedDirectory());
-  expect((await coppice(["recover", "--data", daemon.data])).out).toMatch(/^damaged .*\.log/m);
+test("so do the commands, before and after a start", async () => {
+  const [data, file] = [await damagedDirectory(), join(await temporaryDirectory(), "backup")];
+  expect((await coppice(["recover", "--dry-run", "--data", data])).out).toMatch(/^damaged .*\.log/m);
+  writeFileSync(file, "the last good backup");
+  expect(await coppice(["backup", file, "--data", data])).toMatchObject({
+    status: 8,
+    err: expect.stringContaining("may lack writes"),
+  });
+  expect(readFileSync(file, "utf8")).toBe("the last good backup");
+  expect(readFileSync(`${file}.incomplete`).length).toBeGreaterThan(100);
+  await Daemon.start(data);
+  expect((await coppice(["recover", "--data", data])).out).toMatch(/^damaged .*\.log/m);
 });

@@ -20,6 +20,18 @@ export interface ExportOptions extends ClientOptions {
   readonly fleet?: string;
 }
 
+/** Why an export has less than its node has acknowledged, or its cluster holds. */
+interface Lack {
+  readonly code: "NOT_READY" | "CORRUPT";
+  readonly message: string;
+}
+
+const FIRST_COPY: Lack = {
+  code: "NOT_READY",
+  message:
+    "lacks groups, because this member's first copy is incomplete; wait until it is ready, or use another member",
+};
+
 /** Writes groups into a file and says what it wrote; a backup has their histories, too. */
 export async function exportTo(
   target: string,
@@ -28,13 +40,14 @@ export async function exportTo(
 ): Promise<void> {
   let file = target;
   let groups = 0;
-  let isPartial = false;
+  let lack: Lack | undefined;
   const bytes = await withProgress(streams, options, [history ? "backing up" : "exporting", "groups"], (progress) =>
     interruptible(async (signal) => {
-      const { chunks, total, isFirstCopy } = await exported(options, signal, history);
-      isPartial = isFirstCopy === true;
+      const source = await exported(options, signal, history);
+      const { chunks, total } = source;
+      lack = source.lack;
       // A part must not replace a complete file.
-      if (isPartial && !isStandardOutput(target) && (await stat(target).catch(() => undefined))?.isFile() === true)
+      if (lack && !isStandardOutput(target) && (await stat(target).catch(() => undefined))?.isFile() === true)
         file = `${target}.incomplete`;
       const told = countBlocks(chunks, (blocks, done) => {
         groups = blocks;
@@ -48,9 +61,7 @@ export async function exportTo(
   tell(options.json === true ? jsonLine({ file, bytes, groups }) : text);
   if (groups === 0 && options.prefix !== undefined)
     streams.err("warning: no group matches. A prefix for the groups below an id ends with a slash.\n");
-  if (!isPartial) return;
-  const message = `${file} lacks groups, because this member's first copy is incomplete; wait until it is ready, or use another member`;
-  throw new CliError(EXIT.unavailable, "NOT_READY", message);
+  if (lack !== undefined) throw new CliError(EXIT.unavailable, lack.code, `${file} ${lack.message}`);
 }
 
 /** How large a file is; 0 of a pipe. Fails when it is not there, or may not be read. */
@@ -100,22 +111,30 @@ async function* countBlocks(
   }
 }
 
+async function lackOf(data: string, storage: string | undefined): Promise<Lack | undefined> {
+  const { damagedFiles, lacksFirstCopy } = await import("../daemon/offline.ts");
+  if (await lacksFirstCopy(data, storage)) return FIRST_COPY;
+  const [damage] = await damagedFiles(data, storage);
+  if (damage === undefined) return undefined;
+  return { code: "CORRUPT", message: `may lack writes (${damage}); keep your older backups, and see "coppice repair"` };
+}
+
 /** From the node when one runs, else from its directory; and how many groups there are, when that is known. */
 async function exported(
   options: ExportOptions,
   signal: AbortSignal,
   history: boolean,
-): Promise<{ readonly chunks: AsyncIterable<Uint8Array>; readonly total?: number; readonly isFirstCopy?: boolean }> {
+): Promise<{ readonly chunks: AsyncIterable<Uint8Array>; readonly total?: number; readonly lack?: Lack | undefined }> {
   const { data, storage, fleet, url, prefix } = options;
   const selection = prefix === undefined ? {} : { prefix: parseGroupPrefix(prefix) };
   if (fleet !== undefined) {
     return { chunks: (await import("../daemon/fleet-transfer.ts")).exportFleet(fleet, { signal, ...selection }) };
   }
   if (data !== undefined && (storage !== undefined || (url === undefined && !(await isServed(data))))) {
-    const { exportDirectory, lacksFirstCopy } = await import("../daemon/offline.ts");
+    const { exportDirectory } = await import("../daemon/offline.ts");
     return {
       chunks: exportDirectory(data, { storage, history, signal, ...selection }),
-      isFirstCopy: await lacksFirstCopy(data, storage),
+      lack: await lackOf(data, storage),
     };
   }
   const client = await connect(options);
@@ -125,7 +144,7 @@ async function exported(
   if (body === null) throw new CliError(EXIT.unreachable, "UNREACHABLE", "the node's response has no body");
   return {
     chunks: unlessLost(body),
-    isFirstCopy: headers.has("first-copy"),
+    lack: headers.has("first-copy") ? FIRST_COPY : undefined,
     ...(prefix === undefined && { total: groups }),
   };
 }

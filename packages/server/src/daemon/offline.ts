@@ -20,6 +20,7 @@ import {
 import { openStorage } from "@coppice/storage/registry";
 import { digestOf } from "@coppice/replication";
 import { resolve } from "node:path";
+import { damageText } from "../damage-text.ts";
 import { ServerError } from "../error.ts";
 import type { GroupBody } from "../http/api.ts";
 import { checkOpened } from "./check-opened.ts";
@@ -80,6 +81,8 @@ export interface StoredReport {
   readonly snapshotBytes: number;
   /** Groups that lost something and have not got it back from peers. */
   readonly degraded: readonly string[];
+  /** Damaged files and records that no start has reported yet, if there are any. */
+  readonly damage?: readonly string[];
   readonly domains: readonly { readonly name: string; readonly groups: number }[];
 }
 
@@ -103,6 +106,7 @@ export async function listDirectory(data: string): Promise<StoredReport> {
         }
       }
     }
+    const damage = storage.foundDamage().map(damageText);
     const byName = [...domains].toSorted(([left], [right]) => (left < right ? -1 : 1));
     return {
       groups,
@@ -110,6 +114,7 @@ export async function listDirectory(data: string): Promise<StoredReport> {
       journalled,
       snapshotBytes,
       degraded,
+      ...(damage.length > 0 && { damage }),
       domains: byName.map(([name, count]) => ({ name, groups: count })),
     };
   } finally {
@@ -191,6 +196,15 @@ export async function repairDirectory(
     lost: [...sum.lost, ...next.lost],
   }));
   return { ...report, engines: [...engines] };
+}
+
+/** The damaged files that no start has reported yet. They may have taken writes with them. */
+export async function damagedFiles(data: string, uri: string | undefined): Promise<string[]> {
+  await using storage = await openExisting(data, uri);
+  return storage
+    .foundDamage()
+    .filter(({ record }) => record === "engine")
+    .map(damageText);
 }
 
 /** The groups as one portable stream; a backup has their histories, too. */

@@ -129,7 +129,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     await this.engine.tails.open();
     await this.engine.inventory?.open();
     this.#damage = [];
-    await tellRotten(this.backend, this.#damageListener && this.onDamage);
+    await tellRotten(this.backend, this.onDamage, this.#damageListener !== undefined);
     // Deletions that a crash kept from being swept.
     for await (const page of this.backend.scan({ prefix: SWEEP_SPACE, values: false })) {
       for (const { key } of page) {

@@ -15,18 +15,18 @@ export function hasLosses(backend: StorageBackend): boolean {
 
 export const UNSOUGHT = "the engine has repaired its files, and what was lost with them was not looked for";
 
-/** Tells of what the last `open` of a backend found; nobody is told twice. */
+/** Tells of what the last `open` of a backend found; with `isHeard`, no later `open` tells of it again. */
 export async function tellRotten(
   backend: StorageBackend,
-  onDamage: ((damage: Damage) => void) | undefined,
+  onDamage: (damage: Damage) => void,
+  isHeard: boolean,
 ): Promise<void> {
-  if (onDamage === undefined) return;
   const tell = (reason: string): void => onDamage({ id: undefined, record: "engine", action: "quarantined", reason });
   const reasons = backend.rottenFiles.flatMap((file) => {
     const reason = reasonOf(file);
     return reason === undefined ? [] : [`${file.place}: ${reason}`];
   });
   for (const reason of reasons) tell(reason);
-  if (reasons.length > 0) await backend.toldOfRot();
+  if (isHeard && reasons.length > 0) await backend.toldOfRot();
   if (hasLosses(backend)) tell(`${backend.name}: ${UNSOUGHT}: repair it`);
 }

@@ -339,12 +339,21 @@ function describeVerification(report: VerificationBody): string {
   return `${lines.join("\n")}\n${left}`;
 }
 
-function describeStored({ groups, deleted, journalled, snapshotBytes, degraded, domains }: StoredReport): string {
+function describeStored({
+  groups,
+  deleted,
+  journalled,
+  snapshotBytes,
+  degraded,
+  damage = [],
+  domains,
+}: StoredReport): string {
   const lines = [
     `${counted(groups, "group")}, ${figure(journalled)} with a journal to replay, ${formatBytes(snapshotBytes)} of snapshots, ` +
       `${deleted} deleted, ${degraded.length} degraded`,
     ...domains.map(({ name, groups: count }) => `domain    ${printable(name) || "(none)"}: ${figure(count)}`),
     ...degraded.map((id) => `degraded  ${printable(id)}`),
+    ...damage.map((text) => `damaged   ${printable(text)}`),
   ];
   return `${lines.join("\n")}\n`;
 }

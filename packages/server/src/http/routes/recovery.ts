@@ -1,6 +1,6 @@
 import type { GroupStatus, RecoveryReport } from "@coppice/replication";
-import { formatGroupId } from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
+import { damageText } from "../../damage-text.ts";
 import { type RecoveryBody, groupBody } from "../api.ts";
 import type { RouteContext } from "../groups/context.ts";
 import { answerWork } from "../server/progress-stream.ts";
@@ -66,9 +66,7 @@ function recoveryBody(report: RecoveryReport): RecoveryBody {
     degraded: listed(report.degraded),
     failed: listed(report.failed),
     unknown: listed(report.unknown),
-    damage: (report.damage ?? []).map(({ id, reason }) =>
-      id === undefined ? reason : `${formatGroupId(id)}: ${reason}`,
-    ),
+    damage: (report.damage ?? []).map(damageText),
   };
 }
 
