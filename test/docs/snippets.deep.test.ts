@@ -14,7 +14,8 @@ const NOT_INSTALLED = /"(express|next|jest-environment-jsdom)"/;
 
 /** What fragments take from the text around them. */
 const GIVEN = `
-  declare const node: import("coppice").BaseNode;
+  declare const node: import("coppice").Node;
+  declare const orSet: typeof import("coppice").orSet;
   declare const types: import("coppice").AnyCrdtType[];
   declare const options: Parameters<typeof import("coppice").createClient>[0];
   declare const policies: typeof options.policies;

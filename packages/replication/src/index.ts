@@ -87,4 +87,5 @@ export { type ShareLink, parseShareLink } from "./access/share-link.ts";
 export type { NewShare, Share, ShareOptions } from "./access/shares.ts";
 export type { ListGroupsOptions, ListedGroup } from "./member/stored-groups.ts";
 export type { Feed, FeedChange, FeedStatus, FeedSweep, FeedUser, FeedVersion } from "./node/feed.ts";
+export type { DeliverOptions } from "./member/deliver.ts";
 export type { LeaveOptions, LeaveReport } from "./member/leave.ts";

@@ -207,6 +207,7 @@ export {
   type PeerStatus,
   parseShareLink,
   planRestore,
+  type DeliverOptions,
   type LeaveOptions,
   type LeaveReport,
   type Presence,

@@ -429,7 +429,7 @@ export class Dialler {
     const name = error instanceof Error ? error.name : "";
     if (peerWasReached && name !== "TimeoutError" && name !== "UnsupportedProtocolError") {
       const advice = this.#options.advice ?? "add that id to its `allow`, or with `coppice members add`";
-      const message = `${where} closed the connection after learning its id: most likely it does not admit ${this.#options.self}; ${advice}`;
+      const message = `${where} closed the connection after learning its id: unless it has just stopped, most likely it does not admit ${this.#options.self}; ${advice}`;
       return new ReplicationError("NOT_ADMITTED", message, { cause: error });
     }
     let problem = error instanceof Error ? error.message : String(error);

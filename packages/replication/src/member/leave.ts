@@ -1,6 +1,6 @@
 // A member leaves its cluster: it drains, and then has its peers store that it is gone.
 import { actorNode } from "@coppice/crdt";
-import { abortable, checkAborted, onAbort } from "@coppice/storage/basics";
+import { abortable, checkAborted } from "@coppice/storage/basics";
 import type { GroupView } from "../core/directory/group.ts";
 import { nodeDigits } from "../core/node-name.ts";
 import { ReplicationError } from "../error.ts";
@@ -9,7 +9,8 @@ import { invalid } from "../option-checks.ts";
 import { clientsOf } from "../serving/protocol.ts";
 import type { PeerId } from "../transport.ts";
 import { pause } from "../waiting.ts";
-import { type DrainOptions, type DrainResult, STALLED_MS, drain } from "./drain.ts";
+import { type DrainOptions, type DrainResult, drain } from "./drain.ts";
+import { withDeadline } from "./drain-deadline.ts";
 import type { NodeServices } from "./node-services.ts";
 import type { Standings } from "./standings.ts";
 
@@ -72,40 +73,23 @@ export function mayHoldOwnWrites({ members, standings }: NodeServices): (group: 
     epoch > 1 || hasJournalTail || [...vector].some(([actor]) => !others.has(actorNode(actor)));
 }
 
-async function handOver(services: NodeServices, { timeoutMs, ...context }: LeaveContext): Promise<number> {
+async function handOver(services: NodeServices, context: LeaveContext): Promise<number> {
   const { driver } = services.role;
-  const controller = new AbortController();
-  const { signal } = controller;
-  let obstacle: string | undefined;
-  let confirmed = 0;
-  const startTimer = (): (() => void) =>
-    driver.startTimer(timeoutMs ?? STALLED_MS, () => controller.abort(notLeft("TIMEOUT", obstacle)));
-  let stopTimer = startTimer();
-  const stopListening = onAbort(context.signal, () => controller.abort(context.signal?.reason));
-  try {
-    const { peers, unreplicated } = await drainAll(services, {
-      ...context,
-      signal,
-      missing: () => [...absentMembers(services), ...(expectsLink(driver) ? ["that this node dials"] : [])],
-      onProgress(progress) {
-        if (timeoutMs === undefined && progress.done > confirmed) {
-          stopTimer();
-          stopTimer = startTimer();
-        }
-        confirmed = Math.max(confirmed, progress.done);
-        obstacle = progress.obstacle;
-        context.onProgress?.(progress);
-      },
-    });
-    const [absent] = absentMembers(services);
-    if (peers === 0 && absent !== undefined && driver.options.ephemeral !== true)
-      throw notLeft("NO_MEMBERSHIP", `no member is connected that could pass that on to ${absent}`);
-    if (unreplicated.length === 0) return peers;
-    throw notLeft("NO_MEMBERSHIP", `no member that stays replicates the domains ${JSON.stringify(unreplicated)}`);
-  } finally {
-    stopTimer();
-    stopListening();
-  }
+  const missing = (): string[] => [
+    ...absentMembers(services),
+    ...(expectsLink(driver) ? ["that this node dials"] : []),
+  ];
+  const { peers, unreplicated } = await withDeadline(
+    driver,
+    context,
+    (obstacle) => notLeft("TIMEOUT", obstacle),
+    (deadline) => drainAll(services, { ...context, ...deadline, missing }),
+  );
+  const [absent] = absentMembers(services);
+  if (peers === 0 && absent !== undefined && driver.options.ephemeral !== true)
+    throw notLeft("NO_MEMBERSHIP", `no member is connected that could pass that on to ${absent}`);
+  if (unreplicated.length === 0) return peers;
+  throw notLeft("NO_MEMBERSHIP", `no member that stays replicates the domains ${JSON.stringify(unreplicated)}`);
 }
 
 /** A short job may end before its first dial has succeeded, or before it has discovered a peer. */

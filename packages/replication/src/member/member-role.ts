@@ -119,7 +119,12 @@ export class MemberRole extends LocalRole {
     );
     const bans = transport?.bans;
     if (bans !== undefined && "onDiscard" in bans) bans.onDiscard = () => members.outside.removed();
-    if (bans !== undefined && "onJoin" in bans) bans.onJoin = () => members.outside.joining();
+    if (bans !== undefined && "onJoin" in bans) {
+      bans.onJoin = () => {
+        members.outside.joining();
+        this.waits.paired();
+      };
+    }
   }
 
   async #storeAddresses(): Promise<void> {

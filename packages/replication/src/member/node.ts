@@ -24,6 +24,7 @@ import { listSuperseded } from "../replica/superseded.ts";
 import type { PeerId } from "../transport.ts";
 import { type WaitOptions, checkWait } from "../waiting.ts";
 import { type ClientStatus, clientStatus } from "./client-status.ts";
+import { type DeliverOptions, deliver } from "./deliver.ts";
 import { type LeaveOptions, type LeaveReport, leave, mayHoldOwnWrites } from "./leave.ts";
 import type { MetricsRegistry } from "../metrics.ts";
 import { clientsOf } from "../serving/protocol.ts";
@@ -101,6 +102,19 @@ export class Node extends BaseNode {
     } finally {
       await this.#close();
     }
+  }
+
+  /**
+   * Waits until the connected members have confirmed every group and deletion that this node holds (*preview*). Like
+   * `Replica.synced`, it waits briefly for a first connection. Resolves to false if no member is connected, or if none of them
+   * replicates one of its domains.
+   *
+   * Rejects with `TIMEOUT`, `STORAGE_FAILED`, `CLOSED`, the signal's reason, or `INVALID_OPTIONS` on a node that is not a member.
+   */
+  async deliver(options: DeliverOptions = {}): Promise<boolean> {
+    this.#driver.checkOpen();
+    checkWait("deliver", options as WaitOptions);
+    return await deliver(this.#services, options);
   }
 
   /**

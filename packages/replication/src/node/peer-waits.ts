@@ -7,6 +7,8 @@ import type { Driver } from "./driver.ts";
 
 /** A node without a link to a peer with the same interest counts as alone this long after its start. */
 export const ALONE_AFTER_MS = 2000;
+/** A device that has just accepted a code is reachable, but a link through a relay takes several round trips. */
+const AFTER_PAIRING_MS = 10_000;
 
 /** What a role knows about its links beyond the core's peers. */
 export interface LinkConditions {
@@ -25,6 +27,7 @@ export class PeerWaits {
   readonly #conditions: LinkConditions;
   readonly #startedAt = performance.now();
   readonly #waiting = new Watchers<() => void>();
+  #pairedAt = -Infinity;
   #stopWatching = (): void => {};
 
   constructor(driver: Driver, conditions: LinkConditions) {
@@ -56,8 +59,19 @@ export class PeerWaits {
     return [...this.#driver.core.peers.values()].filter((peer) => peer.hello === undefined || test(peer));
   }
 
+  /** A pairing has succeeded, and its link is yet to come. */
+  paired(): void {
+    if (this.#driver.core.peers.size > 0) return;
+    this.#pairedAt = performance.now();
+    const stop = this.#driver.subscriptions.peers.add(() => {
+      this.#pairedAt = -Infinity;
+      stop();
+    });
+  }
+
   expectsLink(): boolean {
-    const isStarting = performance.now() - this.#startedAt < ALONE_AFTER_MS;
+    const now = performance.now();
+    const isStarting = now - this.#startedAt < ALONE_AFTER_MS || now - this.#pairedAt < AFTER_PAIRING_MS;
     return isStarting || this.#driver.interruptions.isRecent || this.#conditions.expectsLink();
   }
 
