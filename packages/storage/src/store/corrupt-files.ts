@@ -15,7 +15,7 @@ export function hasLosses(backend: StorageBackend): boolean {
 
 export const UNSOUGHT = "the engine has repaired its files, and what was lost with them was not looked for";
 
-/** Tells of what the last `open` of a backend found; with `isHeard`, no later `open` tells of it again. */
+/** Reports the damage that the last `open` of a backend found. With `isHeard`, a later `open` omits it. */
 export async function tellRotten(
   backend: StorageBackend,
   onDamage: (damage: Damage) => void,
