@@ -302,7 +302,7 @@ export class ClientProtocol implements Serving {
       chainMessages(decoded);
       // Presence and broadcasts need no answer, so what has gathered for their sender goes on waiting.
       if (decoded.length === 0 || !decoded.every(isEphemeral)) this.#due.add(client);
-      for (const [index, encoded] of messages.entries()) this.#receive(client, encoded, decoded[index]);
+      messages.forEach((encoded, index) => this.#receive(client, encoded, decoded[index]));
       this.#pacing.served(client);
       served?.(this.#pacing.heldOf(client));
     } catch (error) {

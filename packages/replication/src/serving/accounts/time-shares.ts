@@ -88,17 +88,15 @@ export class TimeShares {
     return credit;
   }
 
-  #isLight(user: User, account: Account): boolean {
-    return this.#creditOf(user, account).ms >= BURST_MS / 2;
-  }
-
   /** Notes a request or message whose sender waits for its effect. */
   request(user: User, account: Account): void {
     // The messages of one frame have arrived together, and count once.
     if (this.#work?.account === account && this.#latest?.account === account && this.#latest.at > this.#work.startedAt)
       return;
-    if (!this.#isLight(user, account)) return;
-    const [at, idle, latest] = [performance.now(), idleMs(), this.#latest];
+    const { ms: creditMs, at } = this.#creditOf(user, account);
+    if (creditMs < BURST_MS / 2) return;
+    const idle = idleMs();
+    const latest = this.#latest;
     const added = Math.min(RESERVED_MS, RESERVED_GROWTH * (at - (latest?.at ?? 0)));
     const ms = Math.max(RESERVED_MS, (latest?.until ?? 0) - idle + added);
     if (latest?.account !== account) this.#before = latest;
@@ -116,6 +114,8 @@ export class TimeShares {
   }
 
   mustWait(user: User, account: Account): boolean {
+    // Credit only grows with time, so one that was not negative needs no reading of the clock.
+    if ((this.#credits.get(account)?.ms ?? 0) >= 0) return false;
     if (this.#creditOf(user, account).ms >= 0 || this.#reservedMs(account) <= 0) return false;
     const look = (): void => {
       this.#freeing = undefined;

@@ -1,5 +1,5 @@
 // Follows the writes that wait for the server through rebases, deletions and restores. `Acknowledgements` counts the answers.
-import type { Dot, VersionVector } from "@coppice/crdt";
+import type { Actor, Dot, VersionVector } from "@coppice/crdt";
 import type { Group } from "../../../core/directory/group.ts";
 import type { Run } from "../../../core/events/run.ts";
 import { spansRestore } from "../../../core/group/restored-epoch.ts";
@@ -71,7 +71,8 @@ export class AwaitedWrites implements WaitRules {
   /** The server's vector acknowledges the events that it covers. */
   onVector(server: Peer, group: Group, vector: VersionVector): void {
     const { key, epoch } = group;
-    const actors = new Set(Array.from(this.#acknowledgements.waitingIn(group), ({ actor }) => actor));
+    const actors = new Set<Actor>();
+    for (const { actor } of this.#acknowledgements.waitingIn(group)) actors.add(actor);
     const issuer = group.engine?.issued?.actor;
     if (issuer !== undefined) actors.add(issuer);
     for (const actor of actors)

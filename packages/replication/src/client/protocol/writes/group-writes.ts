@@ -81,11 +81,13 @@ export class WriteRecords {
     return record;
   }
 
-  /** Drops the empty records of groups that are not loaded. */
-  sweep(isLoaded: (key: string) => boolean): void {
-    for (const [key, { plan, lack, sent, replacement, retry }] of this.byKey) {
+  /** Drops what only a backlog needs from the settled groups, and the empty records of groups that are not loaded. */
+  sweep(isSettled: (key: string) => boolean, isLoaded: (key: string) => boolean): void {
+    this.byKey.forEach((record, key) => {
+      const { plan, lack, sent, replacement, retry, base, postponed } = record;
+      if ((base ?? postponed) !== undefined && isSettled(key)) record.base = record.postponed = undefined;
       const isEmpty = (plan ?? lack ?? sent ?? retry) === undefined && replacement?.isStored !== false;
       if (isEmpty && !isLoaded(key)) this.byKey.delete(key);
-    }
+    });
   }
 }

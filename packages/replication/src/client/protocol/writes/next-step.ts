@@ -24,7 +24,7 @@ export interface Facts {
   readonly isInDoubt?: boolean;
   readonly plan: "none" | "unfenced" | "fenced";
   /** What has just arrived: no whole state, one that misses events that it must have, or one to build on. */
-  readonly answer?: "partial" | "stale" | "current";
+  readonly answer?: "partial" | "stale" | "current" | undefined;
   readonly trial?: Trial;
 }
 

@@ -293,7 +293,7 @@ export class OwnWrites {
     };
   }
 
-  #factsOf(group: Group): Facts {
+  #factsOf(group: Group, answer?: Facts["answer"]): Facts {
     const { key, engine } = group;
     const { plan, copied } = this.records.of(group);
     const known = this.#environment.levels.entries.get(key);
@@ -327,6 +327,7 @@ export class OwnWrites {
       isKeyless: engine?.isKeyless === true && !group.isEmpty,
       isInDoubt: this.doubts.isWaiting(group),
       plan: plan === undefined ? "none" : plan.fence?.server === server ? "fenced" : "unfenced",
+      answer,
     };
   }
 
@@ -515,7 +516,7 @@ export class OwnWrites {
     const record = this.records.of(group);
     record.copied = isCopied ? { server, vector } : undefined;
     if (mustPlan) this.#planForCopies(server, group);
-    const facts = { ...this.#factsOf(group), answer: kindOf(answer, server, group, record.plan) };
+    const facts = this.#factsOf(group, kindOf(answer, server, group, record.plan));
     // Originals are joined with their copies once a trial has found nothing to remove again, which ends the plan.
     if (!keepsState(nextStep(facts)))
       return (
@@ -805,9 +806,8 @@ export class OwnWrites {
         this.#core.notes.confirm(group, new VersionVector(deleted.vector));
     });
     this.#link.retention.runs.sweep((group) => this.isLacking(group), forgottenAt, now);
-    for (const [key, record] of this.records.byKey) if (isSettled(key)) record.base = record.postponed = undefined;
     this.#link.provisional.setAside.sweep(isSettled, (key) => groupOf(key)?.phase === "active");
-    this.records.sweep((key) => groupOf(key)?.phase === "active");
+    this.records.sweep(isSettled, (key) => groupOf(key)?.phase === "active");
     this.#link.outbox.sweep(groupOf);
   }
 }
@@ -817,7 +817,7 @@ function isSameGroup(group: Group, { epoch, type }: GroupRef): boolean {
   return epoch === 0 ? group.epoch === 1 : epoch === group.epoch && type === group.typeName;
 }
 
-function kindOf(answer: State | Vector, server: Peer, group: Group, plan: Plan | undefined): Required<Facts>["answer"] {
+function kindOf(answer: State | Vector, server: Peer, group: Group, plan: Plan | undefined): Facts["answer"] {
   const { group: ref, vector } = answer;
   if (answer.kind === "state" ? !answer.whole : vector.size > 0 && ref.epoch % 2 === 1) return "partial";
   if (plan === undefined) return isSameGroup(group, ref) && vector.includes(group.vector) ? "current" : "stale";
@@ -841,9 +841,10 @@ function hasOriginals({ engine, vector }: Group, theirs: VersionVector): boolean
  * document's changes apply once anyway.
  */
 function rebasedActors({ engine }: Group, theirs: VersionVector): Set<Actor> {
-  if (engine === undefined || engine.isDocument) return new Set();
-  const actors = new Set(engine.ownRuns().map(({ actor }) => actor));
-  return new Set([...actors].filter((actor) => actorsWith(theirs, successorPrefix(actor)).length > 0));
+  const actors = new Set<Actor>();
+  if (engine?.isDocument === false) for (const { actor } of engine.ownRuns()) actors.add(actor);
+  for (const actor of actors) if (actorsWith(theirs, successorPrefix(actor)).length === 0) actors.delete(actor);
+  return actors;
 }
 
 /** Every server answers such a hello with a heartbeat. */

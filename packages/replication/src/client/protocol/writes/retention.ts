@@ -117,6 +117,7 @@ export class Retention {
     }
     this.#waiting.delete(key);
     if (!this.runs.deletionOf(key) && this.due.delete(key)) this.#served.set(key, theirs.clone());
+    if (batches.length === 0) return [];
     const named = batches.filter(isOwed);
     const lost = lostRuns(named, confirmed, theirs);
     const missing = named.flatMap(({ runs = [], user }) =>

@@ -59,8 +59,8 @@ export class SentEvents {
     const sent = this.#of(group);
     const marks = this.#outbox.notesOf(group)?.neverSentAfter;
     const counts = (run: Run): boolean => mayCountTwice(group, run);
-    const marked = runs.filter((run) => run.lastSeq > (marks?.[run.actor] ?? run.lastSeq));
-    if (marks !== undefined && marked.some(counts)) {
+    const marked = marks && runs.filter((run) => run.lastSeq > (marks[run.actor] ?? run.lastSeq));
+    if (marks && marked?.some(counts)) {
       if (isAll) delete this.#outbox.edit(group).neverSentAfter;
       else for (const { actor, lastSeq } of marked) marks[actor] = lastSeq;
       sent.version = this.#outbox.changed();
@@ -91,7 +91,9 @@ export class SentEvents {
 
   /** Forgets the groups without unconfirmed writes. */
   sweep(groupOf: (key: string) => Group | undefined): void {
-    for (const key of new Set([...this.#records.byKey.keys(), ...Object.keys(this.#outbox.record.groups)])) {
+    const keys = new Set(Object.keys(this.#outbox.record.groups));
+    this.#records.byKey.forEach(({ sent }, key) => sent && keys.add(key));
+    for (const key of keys) {
       const group = groupOf(key);
       if (group?.hasJournalTail === true || group?.engine?.unacknowledged.isEmpty === false) continue;
       if (group !== undefined && this.#outbox.notesOf(group)?.neverSentAfter !== undefined) {

@@ -175,6 +175,7 @@ export class Uploads {
 
   flush(server: Peer): void {
     this.#environment.order.review(server);
+    if (this.#due.size === 0) return;
     const unfinished: Group[] = [];
     let looks = 0;
     for (const group of this.#due) {
@@ -191,9 +192,12 @@ export class Uploads {
 
   /** Returns false if the group waits for room on the link, or for the outbox. */
   #send(group: Group): boolean {
-    const [engine, server, begun] = [asProvisional(group.engine), this.#environment.recipient(group), this.#of(group)];
+    const begun = this.#of(group);
     if (begun !== undefined) begun.waiting = undefined;
-    if (engine === undefined || server === undefined || engine.unacknowledged.isEmpty) return true;
+    const engine = asProvisional(group.engine);
+    if (engine === undefined || engine.unacknowledged.isEmpty) return true;
+    const server = this.#environment.recipient(group);
+    if (server === undefined) return true;
     if (!hasRoom(server) && passingRoom(server, group) <= 0) return false;
     // Runs of an earlier process wait for an answer: a copy of this store may have rebased them. So do those to be merged.
     const isFirst = (): boolean =>
@@ -221,17 +225,19 @@ export class Uploads {
       runs.at(-1) === engine.unacknowledged.runs.at(-1),
       server,
     );
-    for (const [index, run] of released.entries()) {
+    for (const run of released) {
       // It has gone with an earlier part.
       if (upload.known.covers(run.actor, run.lastSeq)) continue;
-      if (isPart(run) && released.length < runs.length) return false;
-      if (isPart(run)) upload.waiting = released.slice(index);
+      if (!isPart(run)) {
+        this.#post(server, group, new Map<Run, Group>().set(run, group), []);
+        continue;
+      }
+      if (released.length < runs.length) return false;
+      upload.waiting = released.slice(released.indexOf(run));
       const deleted = new Set<Group>();
-      const bundle = isPart(run)
-        ? this.bundles.gather(server, group, run, deleted)
-        : new Map<Run, Group>().set(run, group);
+      const bundle = this.bundles.gather(server, group, run, deleted);
       if (bundle === undefined) return true;
-      this.#post(server, group, bundle, deleted);
+      this.#post(server, group, bundle, [...deleted]);
     }
     return released.length === next.length;
   }
@@ -243,7 +249,7 @@ export class Uploads {
     return upload?.waiting?.slice(0, upload.waiting.indexOf(run) + 1 || undefined);
   }
 
-  #post(server: Peer, sender: Group, bundle: Bundle, deleted: Set<Group>): void {
+  #post(server: Peer, sender: Group, bundle: Bundle, deleted: readonly Group[]): void {
     const parts: Events[] = [];
     bundle.forEach((group, run) => {
       const upload = this.#of(group) as Upload;
@@ -259,13 +265,13 @@ export class Uploads {
       const wants = this.#environment.awaited.wantedFor(group, run);
       parts.push({ kind: "events", group: refOf(group), repaired: false, wants, run: run.bytes });
     });
-    const deletions = [...deleted].map((group): Vector => ({
+    const deletions = deleted.map((group): Vector => ({
       kind: "vector",
       intent: "tell",
       group: refOf(group),
       vector: this.#core.unseen.deleted(group) ?? new VersionVector(),
     }));
-    const isAlone = parts.length + deleted.size === 1;
+    const isAlone = parts.length + deleted.length === 1;
     const message = encodeMessage(isAlone ? (parts[0] as Events) : { kind: "bundle", parts, deletions });
     server.answer(this.resumable.messageOf(server, bundle, message), sender.key);
     this.#core.watch.sent(sender, message.length);
@@ -287,11 +293,7 @@ export class Uploads {
     const bytesMax = server.sentBytesMax - messageHeadBytes(engine);
     const next: Run[] = [];
     let isWide = false;
-    for (
-      let [index, bytes] = [0, 0];
-      isWide ? bytes < bytesMax : index < WINDOW_RUNS && bytes < WINDOW_BYTES;
-      index++
-    ) {
+    for (let index = 0, bytes = 0; isWide ? bytes < bytesMax : index < WINDOW_RUNS && bytes < WINDOW_BYTES; index++) {
       let run = unacknowledged.runs[index];
       if (run === undefined || this.#uncommitted.has(run)) break;
       if (!known.covers(run.actor, run.lastSeq)) {
@@ -347,7 +349,7 @@ function passingRoom({ queue }: Peer, { key }: Group): number {
  */
 function leavingNow(server: Peer, group: Group, runs: Run[], headBytes: number, needsAll: boolean): Run[] {
   const isFirst = hasRoom(server);
-  if (isFirst && needsAll) return runs;
+  if (isFirst && (needsAll || runs.length === 1)) return runs;
   let room = isFirst ? server.fragmentBytes - server.queueBytes : passingRoom(server, group);
   const fitting = runs.filter((run, index) => (room -= run.bytes.length + headBytes) >= 0 || (isFirst && index === 0));
   return needsAll && fitting.length < runs.length ? [] : fitting;
