@@ -9,6 +9,8 @@ const WINDOW_BYTES_MIN = 4 * CREDIT_BYTES;
 const WINDOW_BYTES_MAX = 2 * 1024 * 1024;
 /** The receiver sees only whole pieces, so a window holds several. */
 const PIECES_MIN = 4;
+/** The last piece may exceed the window by this part of it. */
+const EXCESS_PART = 2 / PIECES_MIN;
 
 /** These frames are about the line, and pass those that wait for the window. */
 const SIGNALS: ReadonlySet<FrameType> = new Set([FrameType.probe, FrameType.alive, FrameType.credit]);
@@ -48,9 +50,9 @@ export class OutgoingFrames {
     let whole = 0;
     for (let frame of this.#frames) {
       const isData = frame.type === FrameType.data;
-      if (room <= 0 || (isData && window?.isFull === true)) break;
+      if (room <= 0 || (isData && window !== undefined && this.#mustWait(window))) break;
       // A frame that is not much larger than a piece is not worth the receiver's copy.
-      const isTooLarge = window !== undefined && frame.body.length > (2 * window.bytes) / PIECES_MIN;
+      const isTooLarge = window !== undefined && frame.body.length > EXCESS_PART * window.bytes;
       if (isData && isTooLarge) {
         this.#frames[whole] = { type: FrameType.data, body: frame.body.subarray(room) };
         frame = { type: FrameType.part, body: frame.body.subarray(0, room) };
@@ -66,6 +68,11 @@ export class OutgoingFrames {
     this.#frames.splice(0, whole);
     const bytes = batch.reduce((sum, { body }) => sum + HEADER_BYTES + body.length, 0);
     return encodeFrames(batch, bytes);
+  }
+
+  /** A short rest is not worth the round trip of a credit. */
+  #mustWait({ isFull, inFlight, bytes }: SendWindow): boolean {
+    return isFull && inFlight + this.bytes > (1 + EXCESS_PART) * bytes;
   }
 
   clear(): void {
