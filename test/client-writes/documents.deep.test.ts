@@ -296,6 +296,43 @@ describe.for(PLAIN)("a long offline backlog, with tabs: $hasTabs", (setting) => 
   });
 });
 
+describe.for(PLAIN)("a photo that is pasted offline, with tabs: $hasTabs", (setting) => {
+  const photo = { image: "x".repeat(1_000_000) };
+
+  it.for([ID, ["pages", "new"]])("is not uploaded to %s/%s once it is deleted, and an undo restores it", async (id) => {
+    const { server, client, state, codes, connect, disconnect } = await startEditing(setting);
+    await disconnect();
+    const page = await client.open(id, setting.type);
+    const body = page.read(({ doc }) => doc.getText("body"));
+    const undo = new Y.UndoManager(body);
+    await page.mutate(() => body.insertEmbed(0, photo));
+    const typed = page.mutate(() => body.insert(1, "caption"), STORED);
+    undo.stopCapturing();
+    body.delete(0, 1);
+    await client.sync();
+    await connect(client);
+    await typed;
+    await until(state).toMatchObject({ ...SAVED, setAside: 0 });
+    const stored = await server.open(id, setting.type);
+    expect(stored.value().body).toBe(id === ID ? "captionstart" : "caption");
+    expect(server.clients()[0]?.bytesIn).toBeLessThan(20_000);
+
+    undo.undo();
+    await until(() => stored.read(({ doc }) => doc.getText("body").toDelta()[0].insert)).toEqual(photo);
+    expect(codes()).toEqual([]);
+  });
+
+  it("keeps its events if it stays", async () => {
+    const { body, page, stored, client, connect, disconnect } = await startEditing(setting);
+    await disconnect();
+    await page.mutate(() => body.insertEmbed(5, photo));
+    const deleted = page.mutate(() => body.delete(0, 1), STORED);
+    await connect(client);
+    await deleted;
+    expect(stored.status.events).toBe(3);
+  });
+});
+
 // The holder may learn of the new level before it has told the tab of its rebase.
 it.for([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])(
   "a tab keeps its document if write access ends %s turns after a large paste",

@@ -23,17 +23,30 @@ export function fitsNow({ engine, vector }: Group, record: GroupWrites, bytesMax
 
 /** Fewer events are not worth two more round trips. */
 const MERGED_EVENTS_MIN = 256;
+/** The same for a smaller backlog, even if most of it was deleted again. */
+const MERGED_BYTES_MIN = 256 * 1024;
 /** A rebase downloads the document, so the backlog must be this part of it. */
 const MERGED_PART_MIN = 1 / 5;
 
 /** Whether the unconfirmed edits of a document are better sent as one difference. That ends the session tokens which name them. */
 export function isWorthMerging(engine: GroupEngine, notes: NotesOfGroup): boolean {
-  if (rebaserOf(engine.type)?.condensedBytes === undefined) return false;
+  const { type } = engine;
+  const rebaser = rebaserOf(type);
+  const bytes = backlogBytes(engine);
+  if (rebaser?.condensedBytes === undefined || bytes < MERGED_PART_MIN * engine.bytes) return false;
   const events = eventsOfAll(engine.ownRuns());
-  const bytes = engine.ownRuns().reduce((sum, run) => sum + run.bytes.length, 0);
-  return (
-    events.length >= MERGED_EVENTS_MIN &&
-    bytes >= MERGED_PART_MIN * engine.bytes &&
-    !events.some((event) => notes.get(writeNumber(event))?.isInToken)
-  );
+  if (events.some((event) => notes.get(writeNumber(event))?.isInToken)) return false;
+  if (events.length >= MERGED_EVENTS_MIN) return true;
+  return mayBeMostlyDeleted(engine) && rebaser.condensedBytes(type, engine.state) < bytes / 2;
+}
+
+/** Whether a large backlog has a deletion, as after a photo was pasted by mistake. This does not encode the document. */
+export function mayBeMostlyDeleted(engine: GroupEngine): boolean {
+  const rebaser = rebaserOf(engine.type);
+  if (rebaser?.condensedBytes === undefined || backlogBytes(engine) < MERGED_BYTES_MIN) return false;
+  return eventsOfAll(engine.ownRuns()).some(({ delta }) => rebaser.onlyDeletes?.(delta));
+}
+
+function backlogBytes(engine: GroupEngine): number {
+  return engine.ownRuns().reduce((sum, run) => sum + run.bytes.length, 0);
 }

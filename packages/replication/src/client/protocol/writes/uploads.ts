@@ -15,6 +15,7 @@ import type { Authors } from "./authors.ts";
 import type { BacklogOrder } from "./backlog-order.ts";
 import { isBlind } from "./blind-documents.ts";
 import { type Bundle, Bundles, type BundlesEnvironment } from "./bundles.ts";
+import { mayBeMostlyDeleted } from "./condensed-documents.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
 import type { Doubts } from "./doubts.ts";
 import { ResumableRuns } from "./resumable-runs.ts";
@@ -203,9 +204,9 @@ export class Uploads {
     const isFirst = (): boolean =>
       group.epoch === 1 &&
       !isBlind(group, this.#core.notes.in(group)) &&
-      !(engine.isDocument && engine.unacknowledged.runs.length > WINDOW_RUNS) &&
       engine.unacknowledged.runs[0]?.actor === engine.issued?.actor &&
-      confirmedVector(engine).total() === 0;
+      confirmedVector(engine).total() === 0 &&
+      !(engine.isDocument && (engine.unacknowledged.runs.length > WINDOW_RUNS || mayBeMostlyDeleted(engine)));
     const upload = begun ?? (isFirst() ? this.#begin(group, false) : undefined);
     if (upload === undefined) {
       if (!server.requests.asked.has(group.key)) this.#environment.antiEntropy.ask(server, group);
