@@ -322,6 +322,18 @@ describe.for(PLAIN)("a photo that is pasted offline, with tabs: $hasTabs", (sett
     expect(codes()).toEqual([]);
   });
 
+  it("is not uploaded if typing replaces it", async () => {
+    const { server, body, page, stored, client, connect, disconnect } = await startEditing(setting);
+    await disconnect();
+    await page.mutate(() => body.insertEmbed(0, photo));
+    const replaced = page.mutate(() => body.applyDelta([{ delete: 1 }, { insert: "re" }]), STORED);
+    await client.sync();
+    await connect(client);
+    await replaced;
+    expect(stored.value().body).toBe("restart");
+    expect(server.clients()[0]?.bytesIn).toBeLessThan(20_000);
+  });
+
   it("keeps its events if it stays", async () => {
     const { body, page, stored, client, connect, disconnect } = await startEditing(setting);
     await disconnect();

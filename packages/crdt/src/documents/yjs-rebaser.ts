@@ -50,6 +50,8 @@ export const yjsRebaser: Rebaser<YjsState> = {
   deletions: ({ doc }, former) => deletionsFor(doc, former.doc),
   // An update begins with the number of clients whose content it has.
   onlyDeletes: (delta) => readUpdates(delta).every((update) => update[0] === 0),
+  // An update ends with the length of its last deletion, or with 0 if it has none.
+  deletes: (delta) => readUpdates(delta).some((update) => update.at(-1) !== 0),
 };
 
 function deletionsFor({ store }: Y.Doc, former: Y.Doc): Uint8Array | undefined {

@@ -237,6 +237,8 @@ export interface Rebaser<State> {
   condensedBytes?(type: AnyCrdtType, state: State): number;
   /** Whether a delta adds no content. Throws `CrdtError` `MALFORMED`. */
   onlyDeletes?(delta: Uint8Array): boolean;
+  /** Whether an own delta removes any content. */
+  deletes?(delta: Uint8Array): boolean;
 
   // For encrypted types
 

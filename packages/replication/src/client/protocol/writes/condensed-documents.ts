@@ -44,7 +44,7 @@ export function isWorthMerging(engine: GroupEngine, notes: NotesOfGroup): boolea
 export function mayBeMostlyDeleted(engine: GroupEngine): boolean {
   const rebaser = rebaserOf(engine.type);
   if (rebaser?.condensedBytes === undefined || backlogBytes(engine) < MERGED_BYTES_MIN) return false;
-  return eventsOfAll(engine.ownRuns()).some(({ delta }) => rebaser.onlyDeletes?.(delta));
+  return eventsOfAll(engine.ownRuns()).some(({ delta }) => rebaser.deletes?.(delta));
 }
 
 function backlogBytes(engine: GroupEngine): number {
