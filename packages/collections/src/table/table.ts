@@ -136,7 +136,10 @@ export interface TableHandle<
   readonly access: Level | undefined;
   /** Calls `fn` when {@link access} changes, and returns a function that unsubscribes. */
   onAccess(fn: (level: Level) => void): () => void;
-  /** Whether the rows have been compared with a peer. Until then, an empty table may only be one that was not downloaded. */
+  /**
+   * Whether the rows have been compared with a peer. Until then, an empty table may only be one that was not downloaded. Throws for a
+   * partitioned table as a whole.
+   */
   readonly isCompared: boolean;
   /** The presence states of the table or partition; see `Replica.presence`. */
   readonly presence: Presence;
