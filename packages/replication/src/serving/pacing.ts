@@ -158,8 +158,10 @@ export class Pacing {
   #awaitsReview(client: Client, message: Message, bytes: number, keys: readonly string[]): boolean {
     if (reviewed.has(message)) return reviewed.get(message) === false;
     const { budgets } = this.#environment.guard;
-    const reviews = keys.map((key) => budgets?.review(userOf(client, key), bytes, () => [key]));
-    if (!reviews.some(Boolean)) return false;
+    const reviews = keys
+      .map((key) => budgets?.review(userOf(client, key), bytes, () => [key]))
+      .filter((review) => review !== undefined);
+    if (reviews.length === 0) return false;
     reviewed.set(message, false);
     void Promise.all(reviews).finally(() => {
       // One review serves all that have waited for it.
