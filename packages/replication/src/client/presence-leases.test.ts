@@ -53,6 +53,19 @@ test("idle editors cost only heartbeats, and stay visible even if their timers s
   for (const { sees } of [room.bob, room.member]) expect(sees()).toEqual(["ann", "bob", "member"]);
 });
 
+test("a busy crowd gets all states only once in 15 seconds", async () => {
+  await using room = await meet();
+  for (let user = 0; user < 50; user++) room.member.replica.presence.set("x".repeat(1000), { user: `${user}` });
+  await pass(1);
+  const bytesToBob = () => clientsOf(driverOf(room.server).core)?.linked.get("bob")?.counts.bytesOut ?? 0;
+  const before = bytesToBob();
+  for (let second = 0; second < 60; second++) {
+    await room.ann.replica.mutate((counter) => counter.increment(1));
+    await pass(1);
+  }
+  expect([Math.floor((bytesToBob() - before) / 50_000), room.bob.sees().length]).toEqual([4, 53]);
+});
+
 test("a client without leases sees and is seen", async () => {
   await using room = await meet();
   const ends = [

@@ -12,6 +12,9 @@ import { encodeMessage } from "../core/wire/message-codec.ts";
 import type { Client } from "./client.ts";
 import type { ClientPresence } from "./presence.ts";
 
+/** A refresh of so many states costs about as much as a write to a socket. */
+const FEW_STATES_MAX = 16;
+
 export class PresenceLeases {
   readonly #core: CoreEnvironment;
   readonly #table: PresenceTable;
@@ -61,6 +64,16 @@ export class PresenceLeases {
     client.refreshedAt = now;
     client.hasMissed = false;
     if (!this.#advance(client, rest)) this.#refreshes.set(client, rest);
+  }
+
+  /** Whether an additional refresh would cost more than the packet that an early heartbeat saves. */
+  isInCrowd(client: Client): boolean {
+    let states = 0;
+    for (const key of client.present.keys()) {
+      states += this.#table.received.get(key)?.entries.size ?? 0;
+      if (states > FEW_STATES_MAX) return true;
+    }
+    return false;
   }
 
   /** Call several times a second. */

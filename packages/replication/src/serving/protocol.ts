@@ -446,6 +446,7 @@ export class ClientProtocol implements Serving {
     const now = this.#core.now();
     if (client.heartbeatAt === 0 || client.heartbeatAt - now > (HEARTBEAT_EVERY * this.#environment.heartbeatMs) / 2)
       return;
+    if (this.#leases.isInCrowd(client)) return;
     this.#beat(client, now);
     this.#due.delete(client);
   }
