@@ -8,7 +8,9 @@ import { cpuNs } from "../replication/figure.ts";
 answerCommands({
   async serve({ compression, text, token }: { compression: boolean; text: string; token: string }): Promise<string> {
     const [type, clients] = [yjsDoc(), webSocketClients({ compression })];
-    const access = { identify: (id: string) => ({ id, rules: { read: ["note"] } }) };
+    const access = {
+      identify: (id: string) => ({ id, rules: { read: ["note"] }, budget: { connectionsMax: 10_000 } }),
+    };
     const node = await createNode({ types: [type], clients, access });
     await (await node.open("note", type)).mutate(({ doc }) => doc.getText("body").insert(0, text));
     const [tokens, limits] = [new Map([[token, "admin" as const]]), { connectionsPerAddressMax: 10_000 }];

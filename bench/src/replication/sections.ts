@@ -24,12 +24,16 @@ export async function runSections(
 ): Promise<void> {
   const names = choose("section", positionals, [...sections.keys()]);
   const figures: Figure[] = [];
-  for (const [name, section] of sections) {
-    if (names.length > 0 && !names.includes(name)) continue;
-    const startMs = performance.now();
-    figures.push(...(await section()));
-    console.error(`${name}: measured in ${((performance.now() - startMs) / 1000).toFixed(0)} s`);
+  try {
+    for (const [name, section] of sections) {
+      if (names.length > 0 && !names.includes(name)) continue;
+      const startMs = performance.now();
+      figures.push(...(await section()));
+      console.error(`${name}: measured in ${((performance.now() - startMs) / 1000).toFixed(0)} s`);
+    }
+  } finally {
+    // The sections before a failed one may have taken minutes.
+    if (figures.length > 0) console.log(`\n${formatTable(figures)}`);
   }
-  console.log(`\n${formatTable(figures)}`);
   if (values.json !== undefined) await writeFile(values.json, `${JSON.stringify(figures, undefined, 2)}\n`);
 }
