@@ -69,6 +69,7 @@ const makers = {
   application: () => makeWith("application"),
   devices: () => makeWith("devices"),
   office: () => makeWith("office"),
+  jobs: () => makeWith("jobs", bin),
   fleet: () => makeWith("fleet", bin),
   browser: () => makeWith("browser"),
 };
