@@ -4,6 +4,7 @@ import { fromBase64 } from "@coppice/crdt";
 import { bytesToHex, concatBytes, hexToBytes, urlToBase64 } from "./bytes.ts";
 import { ReplicationError } from "./error.ts";
 import { invalid } from "./option-checks.ts";
+import { writeSecret } from "./secrets.ts";
 import type { PeerId, TransportContext } from "./transport.ts";
 
 export const KEY_BYTES = 32;
@@ -30,7 +31,7 @@ export async function loadIdentity(context: Pick<TransportContext, "readSecret" 
     throw invalid(`WebSocket links need Ed25519 of Web Crypto: ${needs} (${String(error)})`);
   });
   if (stored === undefined) {
-    await context.writeSecret("identity", concatBytes(hexToBytes(STORED_PREFIX), seed, identity.publicKey));
+    await writeSecret(context, "identity", concatBytes(hexToBytes(STORED_PREFIX), seed, identity.publicKey));
   }
   return identity;
 }

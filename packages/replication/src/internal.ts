@@ -211,7 +211,7 @@ export function stateOf(replica: Replica<unknown, unknown>): unknown {
 export { uniqueValues } from "./access/permissions/unique-values.ts";
 export type { Accounts } from "./serving/accounts/accounts.ts";
 export { ringSecrets } from "./keys/ring-list.ts";
-export { USAGE_SECRETS } from "./serving/accounts/account.ts";
+export { NODE_SECRETS } from "./secrets.ts";
 export { keepBodies, readAgain } from "./websocket/read-again.ts";
 export { checkServer, divert, loopbackHosts } from "./websocket/shared-server.ts";
 export { writeFramed } from "./websocket/write-framed.ts";

@@ -1,6 +1,7 @@
 // What a node has shared by links. Each secret stands for one rule; only its hash is stored.
 import { type GroupId, type BaseGroupStorage, StorageError, checkGroupId } from "@coppice/storage";
 import { bytesToHex, randomBytes, sha256, utf8ToBytes, decodeJson, encodeJson } from "../bytes.ts";
+import { writeSecret } from "../secrets.ts";
 import type { Rules, User } from "./permissions/rules.ts";
 import { checkNames, checkStrings, invalid } from "../option-checks.ts";
 import { SHARE_SECRET, formatShareLink, isShareLevel } from "./share-link.ts";
@@ -157,7 +158,7 @@ export class Shares {
 
   #write(): Promise<void> {
     const write = (): Promise<void> =>
-      this.#environment.storage.writeSecret(FILE, utf8ToBytes(JSON.stringify(this.#valid())));
+      writeSecret(this.#environment.storage, FILE, utf8ToBytes(JSON.stringify(this.#valid())));
     return (this.#written = this.#written.then(write, write));
   }
 }

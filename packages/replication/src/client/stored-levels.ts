@@ -3,6 +3,7 @@ import { type BaseGroupStorage, decodeGroupKey } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../bytes.ts";
 import type { OwnLevel } from "../core/own-levels.ts";
 import { LEVELS, type Level } from "../core/wire/messages.ts";
+import { writeSecret } from "../secrets.ts";
 
 const FILE = "levels";
 
@@ -24,5 +25,5 @@ export async function readLevels(storage: BaseGroupStorage): Promise<ReadonlyMap
 
 export async function writeLevels(storage: BaseGroupStorage, levels: ReadonlyMap<string, OwnLevel>): Promise<void> {
   const rows = [...levels].map(([key, { level, since, isAltered }]) => [key, level, since, isAltered]);
-  await storage.writeSecret(FILE, encodeJson(rows));
+  await writeSecret(storage, FILE, encodeJson(rows));
 }

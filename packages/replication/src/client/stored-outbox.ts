@@ -1,6 +1,7 @@
 // A client's outbox record, kept beside its other small files: JSON, the record with the number of the start that wrote it.
 import type { BaseGroupStorage } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../bytes.ts";
+import { writeSecret } from "../secrets.ts";
 import type { OutboxRecord } from "./protocol/writes/outbox.ts";
 
 const FILE = "outbox";
@@ -30,5 +31,5 @@ export async function readOutbox(storage: BaseGroupStorage, starts: number): Pro
 
 export function writeOutbox(storage: BaseGroupStorage, record: OutboxRecord, start: number): Promise<void> {
   const { pending, user } = record;
-  return storage.writeSecret(FILE, encodeJson({ ...record, start, user: pending ?? user, last: user ?? null }));
+  return writeSecret(storage, FILE, encodeJson({ ...record, start, user: pending ?? user, last: user ?? null }));
 }

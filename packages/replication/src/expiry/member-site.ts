@@ -6,6 +6,7 @@ import { groupHash } from "../core/group/digest.ts";
 import type { KnownMembers } from "../core/sync/known-members.ts";
 import type { ReadHandle } from "../core/sync/member-reads.ts";
 import type { Driver } from "../node/driver.ts";
+import { writeSecret } from "../secrets.ts";
 import { waitFor } from "../waiting.ts";
 import { AgeClock, type ClockEnvironment, type StoredClock } from "./age-clock.ts";
 import { Marks } from "./marks.ts";
@@ -65,7 +66,7 @@ export class MemberSite implements Site {
   async #store(): Promise<void> {
     this.#storedAt = performance.now();
     const bytes = encodeJson({ format: FORMAT, id: this.#clockId, clock: this.#clock.stored() });
-    await this.#driver.storage.writeSecret(FILE, bytes);
+    await writeSecret(this.#driver.storage, FILE, bytes);
   }
 
   save(key: string, marks: Marks | undefined): void {

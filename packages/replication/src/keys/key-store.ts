@@ -3,6 +3,7 @@ import { bytesToUtf8, utf8ToBytes } from "../bytes.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { Driver } from "../node/driver.ts";
 import { checkNames, invalid } from "../option-checks.ts";
+import { type SecretName, writeSecret } from "../secrets.ts";
 import { type ChangingKeys, DeviceKeys } from "./device-keys.ts";
 import { listRing } from "./ring-list.ts";
 import type { TabKeys, TabKeysEnvironment } from "./tab-keys.ts";
@@ -19,7 +20,7 @@ export class KeyStore {
   declare readonly tabs: TabKeys | undefined;
   readonly #driver: Driver;
   /** The name of the secret; undefined if the keys are not stored. */
-  readonly #secret: string | undefined;
+  readonly #secret: SecretName | undefined;
   readonly #life = new AbortController();
 
   constructor(node: BaseNode, options: KeyStoreOptions, ring: ChangingKeys, receive: TabKeysEnvironment["receive"]) {
@@ -60,7 +61,7 @@ export class KeyStore {
       const texts = change(stored.split("\n").filter(Boolean));
       if (texts.join("\n") !== stored) {
         await listRing(storage, secret);
-        await storage.writeSecret(secret, utf8ToBytes(texts.join("\n")));
+        await writeSecret(storage, secret, utf8ToBytes(texts.join("\n")));
       }
       return texts;
     };

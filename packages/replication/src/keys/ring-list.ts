@@ -1,6 +1,7 @@
 // Backends cannot list their secrets, so one secret names those of the key rings, for the tools that move a node.
 import type { BaseGroupStorage } from "@coppice/storage";
 import { bytesToUtf8, utf8ToBytes } from "../bytes.ts";
+import { writeSecret } from "../secrets.ts";
 
 const FILE = "rings";
 
@@ -18,7 +19,7 @@ export async function ringSecrets(storage: Pick<BaseGroupStorage, "readSecret">)
 export function listRing(storage: BaseGroupStorage, secret: string): Promise<void> {
   const add = async (): Promise<void> => {
     const listed = await ringSecrets(storage);
-    if (!listed.includes(secret)) await storage.writeSecret(FILE, utf8ToBytes([...listed, secret].join("\n")));
+    if (!listed.includes(secret)) await writeSecret(storage, FILE, utf8ToBytes([...listed, secret].join("\n")));
   };
   const change = changes.get(storage)?.then(add, add) ?? add();
   changes.set(storage, change);

@@ -1,3 +1,4 @@
+import { writeSecret } from "../secrets.ts";
 import "./globals.ts";
 import {
   generateKeyPair,
@@ -135,6 +136,6 @@ export async function identityAt(relays: readonly string[], context: TransportCo
 /** Stores a new private key in place of any former one. */
 export async function createIdentity(context: Secrets): Promise<PrivateKey> {
   const fresh = await generateKeyPair("Ed25519");
-  await context.writeSecret("identity", privateKeyToProtobuf(fresh));
+  await writeSecret(context, "identity", privateKeyToProtobuf(fresh));
   return fresh;
 }

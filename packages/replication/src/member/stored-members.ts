@@ -6,6 +6,7 @@ import type { FormerLineage } from "../core/sync/lineage.ts";
 import type { OutsideCause } from "../core/sync/outside-deletions.ts";
 import { STANDING_STATES } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
+import { type SecretName, writeSecret } from "../secrets.ts";
 import { FirstCopy } from "./first-copy.ts";
 import { announcedPeers } from "./known-peers.ts";
 import type { StandingsFile, StoredStandings } from "./standings.ts";
@@ -98,14 +99,14 @@ function strings(list: unknown): string[] {
 /** Writes the latest value, one write at a time. A failure raises a notice, and the next write or flush tries again. */
 class JsonFile {
   readonly #driver: Driver;
-  readonly #name: string;
+  readonly #name: SecretName;
   #writing = Promise.resolve();
   #unsaved: unknown;
   #hasFailed = false;
   /** Whether `read` has found no file. */
   wasAbsent = false;
 
-  constructor(driver: Driver, name: string) {
+  constructor(driver: Driver, name: SecretName) {
     this.#driver = driver;
     this.#name = name;
   }
@@ -143,7 +144,7 @@ class JsonFile {
     if (value === undefined) return;
     this.#unsaved = undefined;
     try {
-      await this.#driver.storage.writeSecret(this.#name, encodeJson(value));
+      await writeSecret(this.#driver.storage, this.#name, encodeJson(value));
       this.#hasFailed = false;
     } catch (error) {
       this.#hasFailed = true;

@@ -4,6 +4,7 @@ import { isPrefix, selectionOf } from "../core/directory/selections.ts";
 import type { Group } from "../core/directory/group.ts";
 import { ReplicationError } from "../error.ts";
 import { invalid } from "../option-checks.ts";
+import { writeSecret } from "../secrets.ts";
 import { whileOpen } from "../waiting.ts";
 import type { Driver } from "./driver.ts";
 
@@ -66,7 +67,7 @@ export class Pins {
   }
 
   #write(): Promise<void> {
-    const write = (): Promise<void> => this.#driver.storage.writeSecret(FILE, encodeJson([...this.#pins]));
+    const write = (): Promise<void> => writeSecret(this.#driver.storage, FILE, encodeJson([...this.#pins]));
     return (this.#written = this.#written.then(write, write));
   }
 

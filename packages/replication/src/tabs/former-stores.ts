@@ -10,6 +10,7 @@ import { known, loadUnlessDeleted } from "../node/groups.ts";
 import type { NodeKind } from "../node/node-options.ts";
 import { formatDigest } from "../core/group/digest.ts";
 import { ReplicationError } from "../error.ts";
+import { writeSecret } from "../secrets.ts";
 
 /** Beside a client's other small files: a line for each state of a former store that was compared with the server. */
 const FILE = "former-states";
@@ -74,7 +75,7 @@ async function compareAll(node: BaseNode, stores: readonly StorageBackend[]): Pr
       done.add(line);
     });
   }
-  if (done.size > before) await driver.storage.writeSecret(FILE, utf8ToBytes([...done].join("\n")));
+  if (done.size > before) await writeSecret(driver.storage, FILE, utf8ToBytes([...done].join("\n")));
 }
 
 /**

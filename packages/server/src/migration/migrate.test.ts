@@ -1,6 +1,6 @@
-import { USAGE_SECRETS } from "@coppice/replication/internal";
+import { NODE_SECRETS } from "@coppice/replication/internal";
 import { randomUUID } from "node:crypto";
-import { readFileSync, readdirSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { mkdtemp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +12,6 @@ import { type Layout, PLAIN_LAYOUT, createStorage, layoutOf, writeLayout } from 
 import { checkDirectory, openExisting } from "../daemon/offline.ts";
 import { createKeyRing } from "../sealed/index.ts";
 import { migrate } from "./migrate.ts";
-import { SECRETS } from "./secrets.ts";
 import { afterMoves, readMoves } from "./moves.ts";
 
 const { signal } = new AbortController();
@@ -74,18 +73,17 @@ test("stored key rings move with the node", async () => {
   expect(await storedKeys()).toEqual(before);
 });
 
-test("every secret that a node writes is on the list of those that move", () => {
-  const root = join(import.meta.dirname, "../../../replication/src");
-  const files = readdirSync(root, { recursive: true, encoding: "utf8" }).filter((file) =>
-    /^(?!.*test).*\.ts$/.test(file),
-  );
-  const names = files.flatMap((file) => {
-    const text = readFileSync(join(root, file), "utf8");
-    return [...text.matchAll(/(?:\.writeSecret\(|new JsonFile\(driver,)\s*(?:"(.*?)"|([A-Z_]+)[,)])/g)].map(
-      ([, literal, constant]) => literal ?? new RegExp(`${constant} = "(.*?)"`).exec(text)?.[1],
-    );
-  });
-  expect(new Set([...names, ...USAGE_SECRETS])).toEqual(new Set(SECRETS));
+test("every secret of a node moves with it", async () => {
+  const data = await directory();
+  await visit(data);
+  {
+    await using storage = await openExisting(data);
+    for (const name of NODE_SECRETS) await storage.writeSecret(name, Buffer.from(name));
+  }
+  await migrate(data, { to: `lmdb:${data}/new`, signal });
+  await using moved = await openStorage(`lmdb:${data}/new`);
+  const contents = await Promise.all(NODE_SECRETS.map((name) => moved.readSecret(name)));
+  expect(contents.map((bytes) => Buffer.from(bytes ?? []).toString())).toEqual(NODE_SECRETS);
 });
 
 /** A node whose move was interrupted. */

@@ -1,28 +1,9 @@
 // The secrets that move with a node.
-import { USAGE_SECRETS, ringSecrets } from "@coppice/replication/internal";
+import { NODE_SECRETS, ringSecrets } from "@coppice/replication/internal";
 import { PLACED_SECRET, type StorageBackend } from "@coppice/storage";
 
-/** What a node keeps beside keys and logs. Backends cannot list their secrets. */
-export const SECRETS: readonly string[] = [
-  "expiry",
-  "first-copy",
-  "former-states",
-  "identity",
-  "known-members",
-  "levels",
-  "lineage",
-  "outbox",
-  "outside",
-  "pairing",
-  "pins",
-  "rings",
-  "shares",
-  "standings",
-  ...USAGE_SECRETS,
-];
-
 export async function copySecrets(source: StorageBackend, destination: StorageBackend): Promise<void> {
-  for (const name of [...SECRETS, PLACED_SECRET, ...(await ringSecrets(source))]) {
+  for (const name of [...NODE_SECRETS, PLACED_SECRET, ...(await ringSecrets(source))]) {
     const secret = await source.readSecret(name);
     if (secret !== undefined) await destination.writeSecret(name, secret);
   }

@@ -2,6 +2,7 @@
 import { onAbort } from "@coppice/storage/basics";
 import { encodeJson } from "../../bytes.ts";
 import { closed } from "../../error.ts";
+import { writeSecret } from "../../secrets.ts";
 import type { Link, PeerId } from "../../transport.ts";
 import type { AdmittingTransport, Attachment, PeerAddresses } from "../admission-types.ts";
 import { type AdmissionRecord, EMPTY_ADMISSION, type PairedDevice, parseAdmission } from "./admission-record.ts";
@@ -42,7 +43,7 @@ export class Devices implements Attachment {
     const write = (changed: AdmissionRecord): Promise<void> => {
       const [devices, discarded] = [[...this.#devices.values()], [...roll.discarded]];
       const own = { own: roll.own, passes: roll.passes, signingKey: this.handshake.signingKey, isCopy: this.#isCopy };
-      return transport.writeSecret(SECRET, encodeJson({ ...changed, devices, discarded, ...own }));
+      return writeSecret(transport, SECRET, encodeJson({ ...changed, devices, discarded, ...own }));
     };
     const onExpelled = (peer: PeerId, through: PeerId): void =>
       transport.notice("MEMBERS_CHANGED", `removed ${peer}, which entered through the removed device ${through}`);

@@ -5,18 +5,6 @@ const KEPT_HOURS = 25;
 /** The directory's share of a group. */
 export const GROUP_BYTES = 200;
 
-/** Several, so that a save rewrites only a part of the accounts. */
-export const USAGE_SECRETS: readonly string[] = [
-  "usage-0",
-  "usage-1",
-  "usage-2",
-  "usage-3",
-  "usage-4",
-  "usage-5",
-  "usage-6",
-  "usage-7",
-];
-
 /** Bytes by group key. Kept results are under a space and their hour, with which no group key begins. */
 export type Shares = readonly (readonly [key: string, bytes: number])[];
 

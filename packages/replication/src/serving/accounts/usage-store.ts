@@ -2,7 +2,8 @@
 import type { SharedJournal } from "@coppice/storage/fleet";
 import { bytesToHex, randomBytes, sha256, utf8ToBytes } from "../../bytes.ts";
 import type { Driver } from "../../node/driver.ts";
-import { type Account, type Shares, USAGE_SECRETS, withChanges } from "./account.ts";
+import { NODE_SECRETS, type SecretName, writeSecret } from "../../secrets.ts";
+import { type Account, type Shares, withChanges } from "./account.ts";
 
 const KIND = "usage";
 const CLAIM_MS = 10_000;
@@ -46,22 +47,25 @@ function hashOf({ id }: Account): Uint8Array {
 }
 
 export function usageInSecrets(storage: Driver["storage"]): UsageStore {
-  const names = new WeakMap<Account, string>();
-  const nameOf = (account: Account): string => {
-    const name = names.get(account) ?? (USAGE_SECRETS[(hashOf(account)[0] as number) % USAGE_SECRETS.length] as string);
+  // Several, so that a save rewrites only a part of the accounts.
+  const secrets = NODE_SECRETS.filter((name) => name.startsWith("usage-"));
+  const names = new WeakMap<Account, SecretName>();
+  const nameOf = (account: Account): SecretName => {
+    const name = names.get(account) ?? (secrets[(hashOf(account)[0] as number) % secrets.length] as SecretName);
     names.set(account, name);
     return name;
   };
-  const outdated = new Set<string>();
+  const outdated = new Set<SecretName>();
   return {
-    readAll: async () => (await Promise.all(USAGE_SECRETS.map((name) => storage.readSecret(name)))).flatMap(decode),
+    readAll: async () => (await Promise.all(secrets.map((name) => storage.readSecret(name)))).flatMap(decode),
     async sync(due, all) {
       for (const account of due) if (account.unsaved.size > 0) outdated.add(nameOf(account));
       const accounts = outdated.size === 0 ? [] : [...all];
       for (const name of outdated) {
         const own = accounts.filter((account) => nameOf(account) === name);
         for (const account of own) takeChanges(account);
-        await storage.writeSecret(
+        await writeSecret(
+          storage,
           name,
           encode(own.filter(({ shares }) => shares.size > 0).map(({ id, shares }) => [id, [...shares]])),
         );
