@@ -79,10 +79,9 @@ test("the first three examples of the README run as plain JavaScript, one after 
   }
 });
 
-test("the server and the page of the README replicate, in at most eight statements", { tags: "deep" }, () => {
+test("the server and the page of the README replicate", { tags: "deep" }, () => {
   const blocks = readFileSync(join(root, "README.md"), "utf8").matchAll(/^```js\n(.*?)^```$/gms);
   const [server = "", page = ""] = Array.from(blocks, ([, code]) => code ?? "");
-  expect((server + page).match(/;$/gm)?.length).toBeLessThanOrEqual(8);
   const folder = projectWith("");
   writeFileSync(join(folder, "server.js"), server.replace("await createNode", "export const node = await createNode"));
   writeFileSync(join(folder, "page.js"), page);

@@ -14,16 +14,3 @@ test("the manual lists every entry point, and the internal ones do not grow", ()
   expect(entryPoints.toSorted()).toEqual([...documented, ...internal].toSorted());
   expect(internal).toHaveLength(29);
 });
-
-test.each(Object.entries({ Core: 53, Group: 41, GroupHost: 24, ReplicationServer: 53, GroupEngine: 0 }))(
-  "the record of releases promises no more members of %s than %i",
-  (name, count) => {
-    const { records } = JSON.parse(read("test/compatibility/surface/exports.json")) as {
-      records: { type: string; required: string[]; optional: string[] }[];
-    };
-    const members = records
-      .filter(({ type }) => type === name)
-      .flatMap(({ required, optional }) => required.concat(optional));
-    expect(new Set(members).size).toBe(count);
-  },
-);

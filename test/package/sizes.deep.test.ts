@@ -93,11 +93,11 @@ test.for(PAGES)(
   },
 );
 
-test("the package has its recorded size", async (context) => {
+test("the code of the package has its recorded size", async (context) => {
   const folder = join(project, "node_modules/coppice");
-  const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).map((path) => statSync(join(folder, path)));
-  const bytes = files.reduce((sum, stats) => sum + (stats.isFile() ? stats.size : 0), 0);
-  await expectRecorded("package, unpacked", bytes, context);
+  const code = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) => /\.(js|ts|map)$/.test(path));
+  const bytes = code.reduce((sum, path) => sum + statSync(join(folder, path)).size, 0);
+  await expectRecorded("package: code, declarations and maps", bytes, context);
 });
 
 test("only a page that imports inspect loads it", async () => {

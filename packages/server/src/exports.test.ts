@@ -1,3 +1,5 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import * as crdt from "@coppice/crdt";
 import * as crdtTesting from "@coppice/crdt/testing";
 import * as replication from "@coppice/replication";
@@ -13,75 +15,19 @@ import * as ownRegistry from "./registry/index.ts";
 import * as ownRelay from "./relay/index.ts";
 import * as ownTesting from "./testing/index.ts";
 
-/** Marked `@internal`: what only the packages need of each other. */
-const INTERNAL = new Set([
-  "isCustomType",
-  "limitAutomergeChanges",
-  "limitNesting",
-  "Acknowledged",
-  "BaseGroupStore",
-  "createMemberStore",
-  "withLookups",
-  "domainKeyPrefixes",
-  "exportWithUnstored",
-  "hasGroups",
-  "replaceInventoryOf",
-  "RECEIPT_SPACE",
-  "TAILS_KEY",
-  "PLACED_SECRET",
-  "recordedPlaces",
-  "CREDENTIAL_BYTES_MAX",
-  "CompiledRules",
-  "Growth",
-  "OpenWrite",
-  "SlowBackend",
-  "Trial",
-  "UndoHistory",
-  "allows",
-  "deadRows",
-  "directoryMistake",
-  "encodingOf",
-  "extendSessionToken",
-  "fromBase64",
-  "groupKeyPrefixes",
-  "hasRepeatedLoads",
-  "hashText",
-  "inflate",
-  "isEqualValue",
-  "isPosition",
-  "isStandardSchema",
-  "journalSuite",
-  "jsonTrouble",
-  "lookalikeOf",
-  "noteLoad",
-  "onlyRemoves",
-  "parseExactJson",
-  "placeBetween",
-  "keyAges",
-  "keyCollector",
-  "ValuePaths",
-  "rebaserOf",
-  "recount",
-  "filledStamps",
-  "copyRowFields",
-  "requiredVersion",
-  "retime",
-  "removeRepeatedLoads",
-  "revertLoads",
-  "sealedState",
-  "sealedType",
-  "stampName",
-  "stepwise",
-  "storageOf",
-  "toBase64",
-  "tooOld",
-  "validate",
-  "valueFromJson",
-  "valueToJson",
-  "watchKeys",
-  "writeFramed",
-  "writeNoOp",
-]);
+const INTERNAL_DECLARATION =
+  /@internal\b(?:(?!\*\/).)*\*\/\s*export (?:abstract |async )?(?:class|const|function\*?) (\w+)/gs;
+
+function internalNamesOf(name: string): (string | undefined)[] {
+  const folder = join(import.meta.dirname, "../..", name, "src");
+  return readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(".ts"))
+    .flatMap((file) => [...readFileSync(join(folder, file), "utf8").matchAll(INTERNAL_DECLARATION)])
+    .map(([, declared]) => declared);
+}
+
+/** What only the packages need of each other. */
+const INTERNAL = new Set(["crdt", "replication", "storage"].flatMap(internalNamesOf));
 
 test.each<[string, object[], object]>([
   ["coppice", [crdt, replication, storage], coppice],
