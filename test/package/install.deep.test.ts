@@ -2,11 +2,10 @@ import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { promisify, stripVTControlCharacters } from "node:util";
-import { build, transformWithOxc } from "vite";
+import { promisify } from "node:util";
+import { build } from "vite";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { faultsOf } from "../../scripts/stage.mjs";
-import { PROGRAM_PAGES, programOf, promisedBy } from "../support/document-program.ts";
 import { install } from "./installed-project.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -26,7 +25,7 @@ function compile(file: string, ...options: string[]): Promise<string> {
 }
 
 beforeAll(async () => {
-  packages = await install(project, ["yjs", "@automerge/automerge", "zod", "vue", "svelte"]);
+  packages = await install(project, ["yjs", "@automerge/automerge"]);
   const readme = readFileSync(join(root, "README.md"), "utf8");
   const [, example = ""] = /^```ts\n(import \{ createNode, gCounter \} from "coppice";.*?)^```$/ms.exec(readme) ?? [];
   for (const name of ["example.js", "example.ts"]) writeFileSync(join(project, name), example);
@@ -47,16 +46,6 @@ test("the example of the README runs, and compiles in each way of resolving modu
   const forNode = ["--lib", "es2023", "--types", "node"];
   expect(await compile("example.ts", "--module", "nodenext", ...forNode)).toBe("");
   expect(await compile("example.ts", "--module", "esnext", "--moduleResolution", "bundler", ...forNode)).toBe("");
-});
-
-test.each(PROGRAM_PAGES)("the examples of docs/%s run against the installed package", async (page) => {
-  // Another test file runs the same examples, on their fixed ports.
-  const program = (await programOf(page)).replaceAll(/\b410[12]\b/g, "0");
-  const cwd = mkdtempSync(join(project, "page-"));
-  const { code } = await transformWithOxc(program, "program.ts", { target: "node20" });
-  writeFileSync(join(cwd, "program.js"), code);
-  const { stdout } = await promisify(execFile)(process.execPath, ["program.js"], { cwd, timeout: 120_000 });
-  expect(stripVTControlCharacters(stdout).trimEnd().split("\n")).toEqual(promisedBy(program));
 });
 
 test("the declarations of all entry points find each other", async () => {

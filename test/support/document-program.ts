@@ -32,12 +32,12 @@ export const PROGRAM_PAGES: readonly string[] = [
 ];
 
 /** The output that the comments after `console.log` promise. */
-export function promisedBy(program: string): string[] {
+function promisedBy(program: string): string[] {
   return [...program.matchAll(/console\.log\(.*\);[ \t]*\/\/[ \t]*(.+)$/gm)].map(([, comment = ""]) => comment);
 }
 
 /** The TypeScript examples of a page that name no file, joined. */
-export async function programOf(page: string): Promise<string> {
+async function programOf(page: string): Promise<string> {
   const parts = snippetsOf(`docs/${page}`).filter(({ language, file }) => language === "ts" && file === undefined);
   return parts.map(({ code }) => code).join("\n");
 }
