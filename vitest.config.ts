@@ -1,13 +1,12 @@
 import { availableParallelism } from "node:os";
 import { dirname, relative, resolve, sep } from "node:path";
 import { type Plugin, defineConfig } from "vitest/config";
-import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { isDeepFile, testFiles } from "./scripts/named-tests.mjs";
+import { isDue } from "./scripts/turns.mjs";
 
 /** Set by `npm test`, which has just built the packages: `quick`, `deep` or `full`. */
 const depth = process.env["COPPICE_TEST_DEPTH"];
 const isQuick = depth === "quick";
-const isFull = depth === "full";
 
 // After a build, a test gets the packages' modules from `dist`, which Node.js loads and runs much faster than vitest does sources.
 // Otherwise it gets their sources, so a stale build is never what gets tested. Processes that tests start always run a build.
@@ -55,30 +54,22 @@ const ISOLATED = [
   "**/*.deep.test.ts",
 ];
 
-/** The tests of the HTTP API and of editors, which are repeated through nginx. CI repeats those of requests, streams and sockets. */
-const THROUGH_NGINX = isFull
-  ? [
-      "packages/server/src/http/{routes,groups,dashboard}/*.test.ts",
-      "packages/server/src/http/server/{caching,permissions,users}.test.ts",
-      "packages/server/src/http-client/*.test.ts",
-    ]
-  : ["packages/server/src/http/routes/{groups,socket,watch,yjs}.test.ts"];
+/** The tests of the HTTP API and of editors, which are repeated through nginx. */
+const THROUGH_NGINX = [
+  /server\/src\/http\/(routes|groups|dashboard)\/(?!yjs-idle)[\w-]+\.test/,
+  /server\/src\/http\/server\/(caching|permissions|users)\.test/,
+  /server\/src\/http-client\/[\w-]+\.test/,
+];
 const NGINX_SETUP = ["test/support/through-nginx.ts"];
 
-/** The tests of the HTTP API, editors, permissions and tables, which are repeated on a fleet of two servers. CI repeats one of each. */
-const THROUGH_FLEET = isFull
-  ? [
-      "packages/server/src/http/routes/{documents,groups,operations,presence,socket,watch,yjs}.test.ts",
-      "packages/server/src/http/groups/{consistency,idempotency}.test.ts",
-      "packages/server/src/http/server/{permissions,users}.test.ts",
-      "packages/server/src/http/dashboard/routes.test.ts",
-      "packages/collections/src/table/{client-tables,partition-access}.test.ts",
-    ]
-  : [
-      "packages/server/src/http/routes/{groups,yjs}.test.ts",
-      "packages/server/src/http/server/permissions.test.ts",
-      "packages/collections/src/table/partition-access.test.ts",
-    ];
+/** The tests of the HTTP API, editors, permissions and tables, which are repeated on a fleet of two servers. */
+const THROUGH_FLEET = [
+  /server\/src\/http\/routes\/(automerge|documents|groups|operations|presence|socket|watch|yjs)\.test/,
+  /server\/src\/http\/groups\/(consistency|idempotency)\.test/,
+  /server\/src\/http\/server\/(permissions|users)\.test/,
+  /server\/src\/http\/dashboard\/routes\.test/,
+  /collections\/src\/table\/(client-tables|partition-access)\.test/,
+];
 const FLEET_SETUP = ["test/support/through-fleet.ts"];
 
 /** These load packages whose export condition `module` leads to files that only a bundler can read. */
@@ -86,36 +77,27 @@ const UNBUNDLED = ["packages/storage/src/backends/s3/settings.test.ts"];
 
 /** Tests of real processes, browsers and databases. A deep run starts them last, so that they do not compete with the simulations. */
 const REAL = [
-  "test/{browser,checkers,compatibility,daemon,feeds,fleet,newest-libp2p,package,processes,soak,torture}/*.test.ts",
+  "test/{browser,checkers,compatibility,daemon,feeds,fleet,newest-libp2p,package,processes,smoke,soak}/*.test.ts",
   "test/{docs,runbook,users}/*.deep.test.ts",
   "test/client-writes/fleet*.test.ts",
   "examples/**/*.deep.test.ts",
   "packages/**/postgres/*.deep.test.ts",
 ];
 
-/** Without a cache, vitest begins with the largest files. These are small, and would run alone for minutes at the end. */
-const LONGEST = [
-  "test/client-writes/client-writes.deep.test.ts",
-  "test/planted-bugs/planted-bugs.test.ts",
-  "test/planted-bugs/planted-bugs-crdt.test.ts",
-  "test/simulation/access-simulation.test.ts",
-  "test/simulation/simulation.test.ts",
-  "packages/storage/src/backends/s3/s3.test.ts",
-  "test/compatibility/compatibility.test.ts",
-  "test/runbook/runbook.deep.test.ts",
+/** Files that take turns as a whole. */
+const IN_TURN = [
+  "test/compatibility/clients.deep.test.ts",
+  "test/compatibility/tables.deep.test.ts",
+  "test/smoke/smoke.deep.test.ts",
 ];
 
-/** A quick run would load the files of long tests only to skip them. */
-const UNLOADED = (isQuick ? testFiles(import.meta.dirname) : [])
-  .filter(isDeepFile)
-  .map((file: string) => relative(import.meta.dirname, file).replaceAll(sep, "/"));
+const ROOT = import.meta.dirname;
+const FILES: string[] = testFiles(ROOT).map((file: string) => relative(ROOT, file).replaceAll(sep, "/"));
 
-class LongestFirst extends BaseSequencer {
-  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => (LONGEST.some((path) => moduleId.endsWith(path)) ? 0 : 1);
-    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
-  }
-}
+/** Files without a test for this run. Vitest would load them only to skip them. */
+const UNLOADED = isQuick
+  ? FILES.filter((file) => isDeepFile(resolve(ROOT, file)))
+  : IN_TURN.filter((file) => !isDue(file));
 
 function project(name: string, include: string[], isolate: boolean, setupFiles: string[] = []) {
   // The setup files replace source modules.
@@ -139,12 +121,10 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
       isolate,
       server: { deps: { external: isBuilt ? [DIST] : [] } },
       unstubEnvs: true,
+      provide: { givenSeed: process.env["SEED"] },
       environment: "node",
       setupFiles: ["scripts/seed-properties.mjs", ...setupFiles],
-      tags: [
-        { name: "deep", description: "Left to `npm run test:deep` and CI.", skip: isQuick },
-        { name: "full", description: "Left to `npm run test:full`.", skip: !isFull },
-      ],
+      tags: [{ name: "deep", description: "Left to `npm run test:deep` and CI.", skip: isQuick }],
       testTimeout: TEST_TIMEOUT_MS,
       hookTimeout: TEST_TIMEOUT_MS,
       expect: { poll: { timeout: POLL_TIMEOUT_MS } },
@@ -153,29 +133,29 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
 }
 
 /** A project of the second stage. Each of its files keeps about one core busy, with the processes that it starts. */
-function realProject(name: string, include: string[], isolate: boolean, setupFiles: string[] = []) {
-  const plain = project(name, include, isolate, setupFiles);
+function realProject(name: string, include: string[], setupFiles: string[] = []) {
+  const plain = project(name, include, true, setupFiles);
   const globalSetup = setupFiles === FLEET_SETUP ? ["test/support/fleet-database.ts"] : [];
   const stage = { sequence: { groupOrder: 1 }, maxWorkers: Math.max(2, availableParallelism()) };
   return { ...plain, test: { ...plain.test, ...stage, globalSetup } };
 }
 
-const AUTOMERGE_ROUTES = ["packages/server/src/http/routes/automerge.test.ts"];
+/** A project that repeats files in another setup. Each file is a variation. */
+function repeatProject(name: string, patterns: RegExp[], setupFiles: string[]) {
+  const due = FILES.filter((file) => patterns.some((pattern) => pattern.test(file)) && isDue(`${name}: ${file}`));
+  return realProject(name, due, setupFiles);
+}
+
 const DEEP_PROJECTS = [
-  realProject("real", REAL, true),
-  realProject("nginx", THROUGH_NGINX, false, NGINX_SETUP),
-  realProject("fleet", THROUGH_FLEET, false, FLEET_SETUP),
-];
-const FULL_PROJECTS = [
-  realProject("nginx-isolated", AUTOMERGE_ROUTES, true, NGINX_SETUP),
-  realProject("fleet-isolated", AUTOMERGE_ROUTES, true, FLEET_SETUP),
+  realProject("real", REAL),
+  repeatProject("nginx", THROUGH_NGINX, NGINX_SETUP),
+  repeatProject("fleet", THROUGH_FLEET, FLEET_SETUP),
 ];
 
 export default defineConfig({
   test: {
     // Many tests wait for timers: it takes three files at a time to keep two cores busy.
     maxWorkers: Math.max(3, availableParallelism() - 1),
-    sequence: { sequencer: LongestFirst },
     projects: [
       // Files share processes, since importing the packages takes longer than the tests of most files.
       project("shared", ["{packages,test,examples,bench}/**/*.test.ts", "scripts/**/*.test.mjs"], false),
@@ -183,7 +163,6 @@ export default defineConfig({
       project("mocking", MOCKING, true),
       project("unbundled", UNBUNDLED, true),
       ...(isQuick ? [] : DEEP_PROJECTS),
-      ...(isFull ? FULL_PROJECTS : []),
     ],
   },
 });

@@ -28,7 +28,7 @@ function call<Name extends keyof PageApi>(
   return tab.evaluate(`coppice.${method}(...${JSON.stringify(args)})`);
 }
 
-describeInEngines("storage", "deep", (engine) => {
+describeInEngines("storage", (engine) => {
   let device: Device;
   let server: PageServer;
   let address: string;

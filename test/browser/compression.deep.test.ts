@@ -59,7 +59,7 @@ async function serve(origin: string) {
   return { line, text, url: `ws://127.0.0.1:${line.port}${nginx === undefined ? "" : target.pathname}` };
 }
 
-describeInEngines("compression", "deep", (engine) => {
+describeInEngines("compression", (engine) => {
   it("a client and an editor open a large document and edit it", async () => {
     const [files, device] = [new PageServer(await bundlePage("compression-page.ts")), await engine.start()];
     onTestFinished(() => device.remove().then(() => files.close()));

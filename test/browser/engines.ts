@@ -1,5 +1,6 @@
 // Runs the same scenarios in Chromium, Firefox and WebKit.
 import { describe } from "vitest";
+import { isDue } from "../../scripts/turns.mjs";
 import { findChromium, startChromium } from "./chromium.ts";
 import type { Device } from "./device.ts";
 import { findFirefox, startFirefox } from "./firefox.ts";
@@ -16,16 +17,12 @@ const ENGINES = [
   { name: "WebKit", executable: findWebKit(), start: startWebKit, packages: "webkit2gtk-driver xvfb xauth" },
 ] as const;
 
-/**
- * Declares a suite for each engine, and skips the engines that are not installed.
- *
- * @param depth the tag of Firefox and WebKit. `full` suits a scenario whose browser APIs other suites cover.
- */
-export function describeInEngines(title: string, depth: "deep" | "full", suite: (engine: Engine) => void): void {
+/** Declares a suite for each engine, and skips the engines that are not installed. Firefox and WebKit take turns. */
+export function describeInEngines(title: string, suite: (engine: Engine) => void): void {
   for (const { name, executable, start, packages } of ENGINES) {
+    if (name !== "Chromium" && !isDue(`${title} in ${name}`)) continue;
     const remark = executable === undefined ? ` (skipped; on Debian: apt-get install ${packages})` : "";
-    const options = { timeout: 400_000, tags: name === "Chromium" ? [] : [depth] };
-    describe.skipIf(executable === undefined)(`${title} in ${name}${remark}`, options, () => {
+    describe.skipIf(executable === undefined)(`${title} in ${name}${remark}`, { timeout: 400_000 }, () => {
       suite({ name, start: () => start(executable ?? "") });
     });
   }

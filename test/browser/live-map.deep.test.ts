@@ -6,7 +6,7 @@ import { PageServer, bundlePage } from "./page-server.ts";
 
 const TOKEN = "t".repeat(43);
 
-describeInEngines("live maps", "full", (engine) => {
+describeInEngines("live maps", (engine) => {
   it("are shown by React and written from another origin", async ({ onTestFinished }) => {
     const [files, device] = [new PageServer(await bundlePage("live-map-page.ts")), await engine.start()];
     onTestFinished(() => device.remove().then(() => files.close()));

@@ -65,7 +65,7 @@ async function enter(page: Tab, name: string, password: string): Promise<void> {
   await page.click("button.primary");
 }
 
-describeInEngines("the notes example", "full", (engine) => {
+describeInEngines("the notes example", (engine) => {
   const devices: Device[] = [];
   let directory: string;
   let server: ServerProcess;

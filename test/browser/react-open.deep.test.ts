@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { describeInEngines } from "./engines.ts";
 import { PageServer, bundlePage } from "./page-server.ts";
 
-describeInEngines("useClient, useTable and useGroup", "full", (engine) => {
+describeInEngines("useClient, useTable and useGroup", (engine) => {
   it("follow their arguments and their component in StrictMode", async ({ onTestFinished }) => {
     const [files, device] = [new PageServer(await bundlePage("react-open-page.ts")), await engine.start()];
     onTestFinished(() => device.remove().then(() => files.close()));

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { describeInEngines } from "./engines.ts";
 import { PageServer, bundlePage } from "./page-server.ts";
 
-describeInEngines("a page with the option relays", "deep", (engine) => {
+describeInEngines("a page with the option relays", (engine) => {
   it("is dialled through the relay, and replicates", async ({ onTestFinished }) => {
     const relay = await startRelay({ listen: ["/ip4/127.0.0.1/tcp/0/ws"], allow: "any" });
     const [files, device] = [new PageServer(await bundlePage("relay-page.ts")), await engine.start()];

@@ -16,7 +16,7 @@ function count(tab: Tab): Promise<number> {
   return tab.evaluate("counter.mutate((group) => group.increment()).then(() => Date.now())");
 }
 
-describeInEngines("tabs", "deep", (engine) => {
+describeInEngines("tabs", (engine) => {
   it("twenty tabs lose nothing when holders close, reload and crash, offline too", async ({
     annotate,
     onTestFinished,

@@ -9,8 +9,8 @@ import { createMemoryNetwork, createNode } from "coppice";
 import { checkRows, openTable, transact } from "coppice/collections";
 import { postgresFleet } from "coppice/postgres";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { seeds } from "../../scripts/turns.mjs";
 import { type PostgresServer, hasPostgres, postgresUrl, startPostgres } from "../support/postgres-server.ts";
-import { IS_FULL } from "../support/depth.ts";
 import { ITEMS, type Items } from "./table.ts";
 
 const SERVERS = ["a", "b", "c"];
@@ -145,7 +145,7 @@ async function run(journal: () => SharedJournal, seed: number): Promise<number> 
 
 test("in memory, a transaction counts once in both groups exactly if its promise says so", async () => {
   let fenced = 0;
-  for (let seed = 1; seed <= (IS_FULL ? 20 : 8); seed++) {
+  for (const seed of seeds(8)) {
     const fleet = memoryFleet();
     fenced += await run(() => fleet.journal(), seed).catch((cause: unknown) => {
       throw new Error(`seed ${seed}`, { cause });
@@ -193,7 +193,7 @@ describe.skipIf(!hasPostgres)("on PostgreSQL", () => {
   test("the same holds, without a deadlock", async () => {
     const url = postgresUrl(database?.port ?? 0);
     let fenced = 0;
-    for (let seed = 1; seed <= 6; seed++) fenced += await run(() => postgresFleet(url, { schema: `s${seed}` }), seed);
+    for (const seed of seeds(6)) fenced += await run(() => postgresFleet(url, { schema: `s${seed}` }), seed);
     expect(fenced).toBeGreaterThan(0);
     expect(await database?.sql("SELECT sum(deadlocks) FROM pg_stat_database")).toBe("0");
   });

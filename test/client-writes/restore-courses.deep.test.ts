@@ -1,6 +1,6 @@
 // A row that was deleted before a restore stays deleted when its other author returns, whatever the rebases have omitted.
 import { expect, it } from "vitest";
-import { IS_FULL } from "../support/depth.ts";
+import { seeds } from "../../scripts/turns.mjs";
 import { drawSteps, runCourse } from "./restore-course.ts";
 import { onSite } from "./site.ts";
 
@@ -53,17 +53,14 @@ it.for(["ann move y, ann move y, ann undo", "ann move y, ann undo, ann redo"])(
     }),
 );
 
-it.for(IS_FULL ? [1, 51, 101] : [1])(
-  "all ends as before the restore, unless a write is listed: 50 seeds from %i",
-  async (from) => {
-    let unlisted = 0;
-    for (let seed = from; seed < from + 50; seed++) {
-      const steps = drawSteps(seed, 6);
-      const { before, after, shown, listed } = await onSite((site) => runCourse(site, steps, RETURNS));
-      const expected = listed.length === 0 ? before : after;
-      expect({ steps, rows: [after, ...shown] }).toEqual({ steps, rows: [expected, expected, expected] });
-      if (listed.length === 0) unlisted++;
-    }
-    expect(unlisted).toBeGreaterThan(25);
-  },
-);
+it("all ends as before the restore, unless a write is listed, on 50 seeds", async () => {
+  let unlisted = 0;
+  for (const seed of seeds(50)) {
+    const steps = drawSteps(seed, 6);
+    const { before, after, shown, listed } = await onSite((site) => runCourse(site, steps, RETURNS));
+    const expected = listed.length === 0 ? before : after;
+    expect({ steps, rows: [after, ...shown] }).toEqual({ steps, rows: [expected, expected, expected] });
+    if (listed.length === 0) unlisted++;
+  }
+  expect(unlisted).toBeGreaterThan(25);
+});

@@ -3,6 +3,7 @@ import { saveState } from "coppice";
 import { transact } from "coppice/collections";
 import type { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
+import { seeds } from "../../scripts/turns.mjs";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { browserGlobals, replaceGlobals } from "./browser.ts";
 import { type Device, SERVER, type Site, onSite, rowsOf } from "./site.ts";
@@ -146,29 +147,27 @@ function judge({ outcome, isConfirmed }: Write, counted: number[], listed: numbe
   }).flatMap(([fault, holds]) => (holds ? fault : []));
 }
 
-it.for(Array.from({ length: 8 }, (_, index) => index + 1))(
-  "each write counts once or is listed once, seed %i",
-  (seed) =>
-    onSite(async (site) => {
-      const course = new Course(site, seed);
-      using _ = { [Symbol.dispose]: replaceGlobals(course.globals()) };
-      await course.run();
-      const { tabs, writes, unsaved } = course;
-      const rows = rowsOf(site.server);
-      const ends = tabs.map((tab) => [statusOf(tab), rowsOf(tab)]);
-      const states = await (tabs[0] as Device).node.superseded();
-      const aside = states
-        .flatMap((state) => state.writes ?? [])
-        .flatMap(({ keys }) => keys.map((key) => key.replace("\0", ".")));
-      const countsIn = (all: string[], write: Write): number[] =>
-        write.rows.map((row) => all.filter((each) => each === row).length);
-      const faults = writes.flatMap((write) =>
-        judge(write, countsIn(rows, write), countsIn(aside, write), unsaved.has(write.tab)).map(
-          (fault) => `${write.rows.join()} (${write.outcome}) ${fault}`,
-        ),
-      );
-      await Promise.allSettled([...tabs, site.server].map(({ node }) => node.close()));
-      expect(faults).toEqual([]);
-      expect(ends).toEqual(tabs.map(() => ["saved on the server", rows]));
-    }, seed),
+it.for(seeds(8))("each write counts once or is listed once, seed %i", (seed) =>
+  onSite(async (site) => {
+    const course = new Course(site, seed);
+    using _ = { [Symbol.dispose]: replaceGlobals(course.globals()) };
+    await course.run();
+    const { tabs, writes, unsaved } = course;
+    const rows = rowsOf(site.server);
+    const ends = tabs.map((tab) => [statusOf(tab), rowsOf(tab)]);
+    const states = await (tabs[0] as Device).node.superseded();
+    const aside = states
+      .flatMap((state) => state.writes ?? [])
+      .flatMap(({ keys }) => keys.map((key) => key.replace("\0", ".")));
+    const countsIn = (all: string[], write: Write): number[] =>
+      write.rows.map((row) => all.filter((each) => each === row).length);
+    const faults = writes.flatMap((write) =>
+      judge(write, countsIn(rows, write), countsIn(aside, write), unsaved.has(write.tab)).map(
+        (fault) => `${write.rows.join()} (${write.outcome}) ${fault}`,
+      ),
+    );
+    await Promise.allSettled([...tabs, site.server].map(({ node }) => node.close()));
+    expect(faults).toEqual([]);
+    expect(ends).toEqual(tabs.map(() => ["saved on the server", rows]));
+  }, seed),
 );

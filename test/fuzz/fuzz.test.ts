@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
+import { firstSeed } from "../../scripts/turns.mjs";
 import { Random } from "../simulation/random.ts";
 import { IS_QUICK } from "../support/depth.ts";
 import { Mutator } from "./mutate.ts";
@@ -15,7 +16,7 @@ function fuzz(...args: string[]): string {
 describe("fuzzing", () => {
   test("every decoder holds for what is kept of earlier campaigns, and for some new inputs", () => {
     const inputs = IS_QUICK ? "2000" : "100000";
-    const output = fuzz("--inputs", inputs, "--seconds", "20", "--seed", "1", "--blind");
+    const output = fuzz("--inputs", inputs, "--seconds", "20", "--seed", String(firstSeed()), "--blind");
     expect(output).toContain(" 0 findings");
     for (const target of fuzz("--list").trim().split("\n")) expect(output).toContain(target);
   }, 300_000);

@@ -1,4 +1,4 @@
-/** A member whose documents would take a multiple of its heap: ten times 256 MiB in a full run, and otherwise twice 128 MiB. */
+/** A member whose documents would take twice its heap. `HEAP_MIB=256 HEAP_DOCUMENTS=900` makes it ten times. */
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -10,11 +10,11 @@ import { libp2pTransport } from "coppice/libp2p";
 import { yjsDoc } from "coppice/yjs";
 import { expect, onTestFinished, test } from "vitest";
 import * as Y from "yjs";
-import { IS_FULL } from "../support/depth.ts";
 
+const HEAP_MIB = Number(process.env["HEAP_MIB"] ?? 128);
 /** A document takes about 3 MiB. */
-const [HEAP_MIB, DOCUMENTS] = IS_FULL ? [256, 900] : [128, 80];
-const LONG = { timeout: IS_FULL ? 1_800_000 : 400_000 };
+const DOCUMENTS = Number(process.env["HEAP_DOCUMENTS"] ?? 80);
+const LONG = { timeout: 5000 * DOCUMENTS };
 const TOKEN = "t".repeat(43);
 
 async function start(options: { folder: string; peer?: string; hasFeed?: boolean }) {

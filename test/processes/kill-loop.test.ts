@@ -6,7 +6,6 @@ import { fileURLToPath } from "node:url";
 import { Random } from "coppice/testing";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { temporaryDirectory } from "../support/temporary.ts";
-import { IS_FULL } from "../support/depth.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const writer = fileURLToPath(new URL("../support/kill-loop-writer.mjs", import.meta.url));
@@ -103,7 +102,7 @@ async function killRounds(
 }
 
 /** Four rounds have both modes, and a kill during a start. */
-const ROUNDS = IS_FULL ? 10 : 4;
+const ROUNDS = Number(process.env["KILL_ROUNDS"] ?? 4);
 
 describe("a process in mode log or sync that is killed again and again", () => {
   console.log(`SEED=${seed} repeats these rounds (apart from the timing of the machine)`);

@@ -1,11 +1,11 @@
 // Compares every group on every node with the ledger, while nothing is written.
 import { isDeepStrictEqual } from "node:util";
 import { until } from "../harness/waiting.ts";
-import { IS_FULL } from "../support/depth.ts";
+import { IS_LARGE } from "./size.ts";
 import { type Endpoint, HANG_MS, groupPath, inBulk, request } from "./endpoint.ts";
 import type { Contents, Ledger, Loss } from "./ledger.ts";
 
-const POLL_MS = IS_FULL ? 2000 : 250;
+const POLL_MS = IS_LARGE ? 2000 : 250;
 const LINES_SHOWN = 20;
 
 interface Page {

@@ -4,11 +4,11 @@ import http, { type IncomingMessage } from "node:http";
 import https from "node:https";
 import { text } from "node:stream/consumers";
 import type { LogLine } from "../daemon/daemon.test-support.ts";
-import { IS_FULL } from "../support/depth.ts";
+import { IS_LARGE } from "./size.ts";
 
 const REQUESTS_AT_ONCE = 16;
 /** Ends a wait that hangs. */
-export const HANG_MS: number = IS_FULL ? 300_000 : 120_000;
+export const HANG_MS: number = IS_LARGE ? 300_000 : 120_000;
 
 export interface Endpoint {
   readonly name: string;

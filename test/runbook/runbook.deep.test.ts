@@ -1,17 +1,16 @@
 // Performs each procedure of docs/operations/runbook.md under steady writes, and then compares all data with what was acknowledged.
 import { expect, onTestFailed, test } from "vitest";
 import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
-import { IS_FULL } from "../support/depth.ts";
 import { compare } from "./comparison.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { Ledger } from "./ledger.ts";
 import { Machine } from "./machine.ts";
 import { PROCEDURES, type Procedure, type Scene } from "./procedures.ts";
+import { GROUPS, IS_LARGE } from "./size.ts";
 import { SECTIONS, Transcript } from "./transcript.ts";
 import { Writer } from "./writer.ts";
 
-const GROUPS = IS_FULL ? 15_000 : 300;
-const LIMIT = { timeout: IS_FULL ? 7_200_000 : 1_200_000 };
+const LIMIT = { timeout: IS_LARGE ? 7_200_000 : 1_200_000 };
 const SELECTED = new RegExp(process.env["RUNBOOK_ONLY"] ?? "");
 const isLinux = process.platform === "linux";
 

@@ -1,6 +1,7 @@
 import { fork } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { assert, describe, expect, test } from "vitest";
+import { firstSeed, seeds } from "../../scripts/turns.mjs";
 import type { PlantedBug } from "../planted-bugs/bugs.ts";
 import type { Catch, Task } from "../planted-bugs/planted.ts";
 import { REGRESSION_BUGS, SIMULATION_BUGS } from "../planted-bugs/regression-bugs.ts";
@@ -26,8 +27,7 @@ function runPlanted(bug: PlantedBug, seed: number): Promise<Catch> {
 }
 
 function violations(from: number, count: number, hasChecks: boolean = false): unknown[] {
-  const seeds = Array.from({ length: count }, (_, index) => from + index);
-  return seeds
+  return Array.from({ length: count }, (_, index) => from + index)
     .map((seed) => ({ seed, ...new AccessWorld(seed, undefined, hasChecks).run().violation }))
     .filter((found) => "oracle" in found);
 }
@@ -62,10 +62,7 @@ test(
   "the oracles hold on 150 seeds, and a tenth rebase a write, with a sole server and with two members",
   { tags: "deep" },
   () => {
-    const outcomes = Array.from({ length: 150 }, (_, index) => ({
-      seed: index + 1,
-      ...new AccessWorld(index + 1).run(),
-    }));
+    const outcomes = seeds(150).map((seed) => ({ seed, ...new AccessWorld(seed).run() }));
     expect(outcomes.filter(({ violation }) => violation !== undefined)).toEqual([]);
     for (const isSole of [true, false]) {
       const worlds = outcomes.filter((outcome) => outcome.isSole === isSole);
@@ -76,13 +73,5 @@ test(
 );
 
 test("the oracles hold with checks on 50 seeds", { tags: "deep" }, () => {
-  expect(violations(5, 50, true)).toEqual([]);
-});
-
-test.for([55, 130])("the oracles hold with checks on 75 seeds from %i", { tags: "full" }, (from) => {
-  expect(violations(from, 75, true)).toEqual([]);
-});
-
-test.for([151, 266, 381, 496])("the oracles of access hold on 115 seeds from %i", { tags: "full" }, (from) => {
-  expect(violations(from, 115)).toEqual([]);
+  expect(violations(firstSeed(), 50, true)).toEqual([]);
 });

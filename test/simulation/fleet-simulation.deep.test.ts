@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { IS_FULL } from "../support/depth.ts";
+import { firstSeed } from "../../scripts/turns.mjs";
 
 function simulate(...args: string[]): string {
   const main = fileURLToPath(new URL("../dist/simulation/main.js", import.meta.url));
@@ -16,9 +16,8 @@ test("a seed names a whole world of a fleet", () => {
 });
 
 test("the oracles of a fleet hold under late commits, lost answers, kills, deletions and evictions", () => {
-  const seeds = IS_FULL ? "30" : "10";
-  const report = simulate("--seeds", seeds);
-  expect(report).toContain(`${seeds} of ${seeds} seeds, 0 violations`);
+  const report = simulate("--from", String(firstSeed()), "--seeds", "10");
+  expect(report).toContain("10 of 10 seeds, 0 violations");
   for (const what of [
     "late call",
     "lost answer",

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { seeds } from "../../scripts/turns.mjs";
 import { SealedWorld } from "./sealed/world.ts";
 
 test("a seed names a whole sealed world", { tags: "deep" }, () => {
@@ -9,9 +10,6 @@ test("a seed names a whole sealed world", { tags: "deep" }, () => {
 });
 
 test("the oracles of encrypted groups hold", { tags: "deep" }, () => {
-  const outcomes = Array.from({ length: 30 }, (_, index) => ({
-    seed: index + 1,
-    ...new SealedWorld(index + 1).run().violation,
-  }));
+  const outcomes = seeds(30).map((seed) => ({ seed, ...new SealedWorld(seed).run().violation }));
   expect(outcomes.filter((found) => "oracle" in found)).toEqual([]);
 });

@@ -1,15 +1,16 @@
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import { IS_FULL, IS_QUICK } from "../support/depth.ts";
+import { firstSeed } from "../../scripts/turns.mjs";
+import { IS_QUICK } from "../support/depth.ts";
 import { ACTIONS, exhaust } from "./exhaustive.ts";
 import { FAULT_KINDS, PROFILES, drawPlan } from "./plan.ts";
 import { World } from "./world.ts";
 
 /** Seeds from a place of their own, so that they are not those that were run while the simulation was written. */
-const FROM = 7_000_000;
+const FROM = 7_000_000 + firstSeed();
 
-const SEEDS = IS_FULL ? 20 : IS_QUICK ? 1 : 4;
+const SEEDS = IS_QUICK ? 1 : 4;
 
 describe("the simulation", () => {
   test("the same seed gives the same run", async () => {

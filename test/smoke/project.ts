@@ -1,5 +1,5 @@
 // A user's project outside this repository, with the packed package installed, and the programs that run in it.
-import { execFile } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -65,17 +65,15 @@ export function remove(): void {
   if (kept === undefined) rmSync(project, { recursive: true, force: true, maxRetries: 3 });
 }
 
-/** The Node.js of `COPPICE_NODE_20` and so on, or else the build of conda-forge, which is installed once. */
+/** The Node.js of `COPPICE_NODE_20` and so on. Otherwise it is installed once: from conda-forge, or without micromamba from npm. */
 export async function nodeOf(major: number): Promise<string> {
-  const variable = `COPPICE_NODE_${major}`;
+  const given = process.env[`COPPICE_NODE_${major}`];
+  if (given !== undefined) return given;
+  if (spawnSync("micromamba", ["--version"]).status !== 0)
+    return (await run("npx", "--yes", "--loglevel=error", `node@${major}`, "-p", "process.execPath")).trim();
   const prefix = join(root, "node_modules/.cache/coppice-smoke", `node-${major}`);
-  const given = process.env[variable];
-  const node = given ?? join(prefix, "bin/node");
-  if (given === undefined && !existsSync(node)) {
-    const args = ["create", "--yes", "--prefix", prefix, "--override-channels", "-c", "conda-forge", `nodejs=${major}`];
-    await run("micromamba", ...args).catch((cause: unknown) => {
-      throw new Error(`cannot install Node.js ${major}: install micromamba, or set ${variable} to its path`, { cause });
-    });
-  }
+  const node = join(prefix, "bin/node");
+  const args = ["create", "--yes", "--prefix", prefix, "--override-channels", "-c", "conda-forge", `nodejs=${major}`];
+  if (!existsSync(node)) await run("micromamba", ...args);
   return node;
 }

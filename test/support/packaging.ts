@@ -9,7 +9,6 @@ import { text } from "node:stream/consumers";
 import { onTestFinished } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { COMMAND, type LogLine } from "../daemon/daemon.test-support.ts";
-import { IS_FULL } from "./depth.ts";
 
 export const ROOT: string = join(import.meta.dirname, "..", "..");
 
@@ -85,7 +84,7 @@ export async function shell(
     await writeFile(join(bin, "coppice"), `#!/bin/sh\nexec "${process.execPath}" "${COMMAND}" "$@"\n`, { mode: 0o755 });
   }
   const env = { ...variables, PATH: bin + delimiter + process.env["PATH"] };
-  const child = spawn("/bin/sh", ["-ec", `exec 2>&1\n${script}`], { cwd, env, timeout: IS_FULL ? 600_000 : 120_000 });
+  const child = spawn("/bin/sh", ["-ec", `exec 2>&1\n${script}`], { cwd, env, timeout: 600_000 });
   const [output] = await Promise.all([text(child.stdout), once(child, "close")]);
   return { status: child.exitCode, output };
 }

@@ -38,8 +38,8 @@ beforeEach(({ skip, task }) => {
   for (const [name, reason] of NOT_IN_A_FLEET) skip(task.name.startsWith(name), reason);
 });
 
-/** The second server of each node. Mocks outlive this module, which is evaluated again for each test file. */
-const twins = vi.hoisted(() => ((globalThis as { twins?: WeakMap<object, Coppice.Node> }).twins ??= new WeakMap()));
+/** The second server of each node. */
+const twins = vi.hoisted(() => new WeakMap<object, Coppice.Node>());
 
 vi.mock("../../packages/replication/src/create-node.ts", async (importOriginal) => {
   const original = await importOriginal<typeof Coppice>();

@@ -100,7 +100,7 @@ async function checkRoundTrip(numRuns: number): Promise<void> {
       expect(exported.map(({ id }) => table.get(id))).toStrictEqual(exported);
     },
   );
-  await fc.assert(property, { seed: Number(process.env["SEED"] ?? 20), numRuns });
+  await fc.assert(property, { numRuns });
 }
 
 it("export, then import, is the identity for every option", () => checkRoundTrip(25));

@@ -70,7 +70,7 @@ describe.for(["owner", "guest"])("calls on a map that are not awaited, as the %s
       expect(await Promise.all(made.map(([result]) => result))).toEqual(made.map(([, expected]) => expected));
       expect(new Map(await collect(map))).toEqual(plain);
     });
-    await fc.assert(property, { seed: Number(process.env["SEED"] ?? 30), numRuns: 30, endOnFailure: true });
+    await fc.assert(property, { numRuns: 30, endOnFailure: true });
   });
 
   it("pass an update whose function waits, which then sees their result", async () => {

@@ -37,7 +37,7 @@ function run(count: number, depth: number, code: number): void {
 }
 
 it.each([
-  [2, process.env["COPPICE_TEST_DEPTH"] === "full" ? 4 : 3],
+  [2, Number(process.env["LIST_STEPS"] ?? 3)],
   [3, 3],
 ])(
   "every history of a list with %i replicas and %i steps keeps the specification",

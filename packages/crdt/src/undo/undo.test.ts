@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { seeds } from "../../../../scripts/turns.mjs";
 import * as crdt from "../index.ts";
 import { type AnyCrdtType, type CrdtType, UndoHistory, type UndoOptions } from "../index.ts";
 import { Random, type SuiteOperation, TestReplica, assertConvergent, syncAll } from "../testing/index.ts";
@@ -169,7 +170,7 @@ function unlessRefused<Result>(run: () => Result): Result | undefined {
   }
 }
 
-const RUNS = process.env["COPPICE_TEST_DEPTH"] === "full" ? 20 : 2;
+const RUNS = Number(process.env["RUNS"] ?? 2);
 
 describe.each([...SUBJECTS, ...SUBJECTS.flatMap(nested)])("undo of $name", ({ type, change }) => {
   const write = (user: User<unknown, unknown, unknown, unknown>, random: Random): unknown =>
@@ -181,7 +182,7 @@ describe.each([...SUBJECTS, ...SUBJECTS.flatMap(nested)])("undo of $name", ({ ty
     );
 
   it("goes back and forth through the values that one writer made", () => {
-    for (let seed = 1; seed <= RUNS; seed++) {
+    for (const seed of seeds(RUNS)) {
       const random = new Random(seed);
       const { a, b, sync } = pair(type);
       for (let count = random.below(6); count > 0; count--) write(b, random);
@@ -203,7 +204,7 @@ describe.each([...SUBJECTS, ...SUBJECTS.flatMap(nested)])("undo of $name", ({ ty
   });
 
   it("converges when three write, undo and redo concurrently", () => {
-    for (let seed = 1; seed <= RUNS; seed++) {
+    for (const seed of seeds(RUNS)) {
       const random = new Random(seed);
       const users = [1, 2, 3].map((number) => new User(type, number));
       for (let step = 0; step < 80; step++) {

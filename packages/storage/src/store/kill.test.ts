@@ -8,11 +8,12 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { pathToFileURL } from "node:url";
 import { expect, it, vi } from "vitest";
+import { isDue } from "../../../../scripts/turns.mjs";
 import { checkStorage } from "../maintenance/check.ts";
 import { openStorage } from "../backends/registry/index.ts";
 
 // Real processes run the built package: `npx tsc -b` first. KILL_ROUNDS=1000 makes a long run of it.
-const ROUNDS = Number(process.env["KILL_ROUNDS"] ?? (process.env["COPPICE_TEST_DEPTH"] === "full" ? 10 : 4));
+const ROUNDS = Number(process.env["KILL_ROUNDS"] ?? 4);
 const DIST = join(import.meta.dirname, "..", "..", "dist");
 const GROUPS = 5;
 
@@ -103,7 +104,7 @@ function address(scheme: string, directory: string): string {
 }
 
 for (const scheme of schemes) {
-  it.skipIf(!existsSync(DIST))(
+  it.runIf(existsSync(DIST) && (scheme === "level" || isDue(`a killed writer: ${scheme}`)))(
     `${scheme}: a writer that is killed ${ROUNDS} times loses nothing that was acknowledged`,
     { tags: "deep", timeout: ROUNDS * 10_000 + 120_000 },
     async () => {

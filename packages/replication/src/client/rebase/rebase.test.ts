@@ -19,17 +19,14 @@ import { Random } from "@coppice/crdt/testing";
 import { applyYjsUpdate, encodeYjsState, yjsDoc } from "@coppice/crdt/yjs";
 import type { RunEvent } from "../../core/events/run-parts.ts";
 import { describe, expect, test } from "vitest";
+import { seeds } from "../../../../../scripts/turns.mjs";
 import { ServerClock } from "../protocol/server-clock.ts";
 import type { Outbox } from "../protocol/writes/outbox.ts";
 import { Copies, HOUR, HOUR_BACK, START, deliver, edit, everything, join, rebase } from "./rebase.test-support.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
 import { fitsMessage } from "./message-sizes.ts";
 
-const FIRST_SEED = Number(process.env["SEED"] ?? 1);
-const SEEDS = Array.from(
-  { length: process.env["COPPICE_TEST_DEPTH"] === "full" ? 600 : 50 },
-  (_, index) => FIRST_SEED + index,
-);
+const SEEDS = seeds(Number(process.env["RUNS"] ?? 50));
 /** Gives every event a new id, and keeps its time. */
 const RENAME_ALL = { from: 0, by: 0 };
 

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
 import { World } from "./world.test-support.ts";
 
-const RUNS = { numRuns: process.env["COPPICE_TEST_DEPTH"] === "full" ? 60 : 8 };
+const RUNS = { numRuns: Number(process.env["RUNS"] ?? 8) };
 afterEach(() => void vi.useRealTimers());
 
 function histories<const Kind extends string>(...kinds: Kind[]) {

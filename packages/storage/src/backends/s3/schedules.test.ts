@@ -4,18 +4,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, it } from "vitest";
+import { seeds } from "../../../../../scripts/turns.mjs";
 import { runSchedule } from "./schedules.test-support.ts";
 import { SharedLog } from "./shared-log.ts";
 
-/** SCHEDULES=100000 makes a long run of it, FIRST_SCHEDULE=N another one. */
+/** SCHEDULES=100000 makes a long run of it. */
 const SCHEDULES = Number(process.env["SCHEDULES"] ?? 1000);
-const FIRST = Number(process.env["FIRST_SCHEDULE"] ?? 1);
 
 it(
   `loses nothing that was acknowledged under ${SCHEDULES} random schedules`,
   async () => {
     let acknowledged = 0;
-    for (let seed = FIRST; seed < FIRST + SCHEDULES; seed++) acknowledged += await runSchedule(seed, SharedLog);
+    for (const seed of seeds(SCHEDULES)) acknowledged += await runSchedule(seed, SharedLog);
     expect(acknowledged).toBeGreaterThan(SCHEDULES);
   },
   60_000 + SCHEDULES * 20,

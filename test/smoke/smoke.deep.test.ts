@@ -7,7 +7,7 @@ import { createNode, gCounter, lwwMap } from "coppice";
 import { defineTable, openTable, unchecked } from "coppice/collections";
 import { startGateway, webSocketClients } from "coppice/http";
 import { libp2pTransport } from "coppice/libp2p";
-import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import { NO_CHROMIUM, findChromium, launchBrowser } from "../browser/chromium.ts";
 import { ACCESS, freePort, writeThrough } from "../support/attached-server.ts";
@@ -15,6 +15,9 @@ import { runnableFilesOf } from "../support/snippets.ts";
 import { bin, copyExample, environment, install, nodeOf, project, remove, run } from "./project.ts";
 
 const DENO_PERMISSIONS = ["read", "write", "env", "ffi", "sys", "net"].map((name) => `--allow-${name}`);
+
+// The timeouts allow for slow downloads and for `next build` on a busy machine.
+vi.setConfig({ testTimeout: 900_000, hookTimeout: 900_000 });
 
 beforeAll(install);
 afterAll(remove);
