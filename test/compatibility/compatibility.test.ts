@@ -5,7 +5,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
-import { IS_FULL } from "../support/depth.ts";
 
 const PROGRAM = join(import.meta.dirname, "run.mjs");
 
@@ -23,9 +22,7 @@ const OPTIONAL_PARTS = {
 
 test("what released versions offered and stored goes on working", { tags: "deep", timeout: 1_800_000 }, async () => {
   const output = await new Promise<string>((resolve) => {
-    execFile(process.execPath, [PROGRAM, "--times", ...(IS_FULL ? [] : ["--slice"])], (_, stdout, stderr) =>
-      resolve(stdout + stderr),
-    );
+    execFile(process.execPath, [PROGRAM, "--times"], (_, stdout, stderr) => resolve(stdout + stderr));
   });
   const lines = output.split("\n");
   const partOf = (line: string) => /^(?!broke )(.+): \d+\.\d s$/.exec(line)?.[1];
@@ -43,7 +40,7 @@ test("a release that cannot be built fails the check", async () => {
   const empty = await mkdtemp(join(tmpdir(), "coppice-released-"));
   onTestFinished(() => rm(empty, { recursive: true, force: true }));
   // No cached build, and a history without the released commits.
-  const env = { ...process.env, COPPICE_RELEASED: empty, GIT_DIR: empty };
+  const env = { ...process.env, COPPICE_RELEASED: empty, GIT_DIR: empty, COPPICE_TEST_DEPTH: "full" };
   await expect(promisify(execFile)(process.execPath, [PROGRAM, "--only", "beside"], { env })).rejects.toMatchObject({
     code: 1,
     stdout: expect.stringMatching(/^broke the run: d1668e8 cannot be built/m),

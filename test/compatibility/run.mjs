@@ -8,6 +8,7 @@ import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { isDue } from "../../scripts/turns.mjs";
 import { hasChromium } from "./lib/chromium.mjs";
 import { hasPostgres } from "./lib/postgres.mjs";
 import { buildReleased, releases } from "./lib/released.mjs";
@@ -20,7 +21,6 @@ const { values } = parseArgs({
     "newer-node": { type: "string" },
     only: { type: "string", multiple: true },
     times: { type: "boolean" },
-    slice: { type: "boolean" },
     all: { type: "boolean" },
   },
 });
@@ -182,6 +182,9 @@ function storedBy(version) {
 
 /** How the state of its daemons, its nodes and its clients get on with this version. */
 async function besideReleased(version) {
+  // Older releases take turns in CI, but every run opens the data of their daemons.
+  if (version !== versions.at(-1) && !isDue(`beside ${version}`))
+    return await run(`${version} daemon`, ["data/daemons.mjs", join(kit, "data", version), scratch, bin]);
   const built = await buildReleased(version);
   const released = createWorkspace(join(scratch, `released-${version}`), kit, linksOf(built));
   const both = [released, workspace, version, scratch];
@@ -207,7 +210,7 @@ const browserFolders = versions.filter((name) => keeps(name, "browser")).map((na
 
 /** What `--only` chooses from. A part runs, or gives others that do. */
 const PARTS = {
-  beside: (values.slice ? [versions[0], versions.at(-1)] : versions).map((version) => () => besideReleased(version)),
+  beside: versions.map((version) => () => besideReleased(version)),
   programs: [checkPrograms],
   server: ["server", "operations", "deployment"].map((name) => () => run(name, [`surface/${name}.mjs`, bin, scratch])),
   stored: versions.flatMap(storedBy),

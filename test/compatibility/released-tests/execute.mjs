@@ -15,6 +15,8 @@ export async function execute({ root, files, workers, isLoadOnly }) {
   process.chdir(root);
   // As the command `vitest` does. Vite would choose `development`, in which Yjs behaves differently.
   Object.assign(process.env, { TEST: "true", VITEST: "true", NODE_ENV: "test" });
+  // A selected file runs whole, at the sizes and seeds that passed in its release.
+  for (const name of ["COPPICE_TEST_DEPTH", "COPPICE_TEST_TURN", "SEED"]) delete process.env[name];
   // Without `@coppice/source`, packages lead to their builds.
   const resolve = { conditions: ["node"], externalConditions: ["node"] };
   const options = {

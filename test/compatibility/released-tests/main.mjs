@@ -47,8 +47,9 @@ async function run() {
 
   const files = selected.map(({ path }) => path);
   const unmatched = filters.filter((filter) => !files.some((file) => file.includes(filter)));
-  if (unmatched.length > 0) return unmatched.map((filter) => `no selected file matches ${filter}`);
-  if (files.length === 0) return ["no file is selected"];
+  if (unmatched.length > 0) return unmatched.map((filter) => `no selected file matches ${filter}; --list shows why`);
+  // Soon after a release, none of its tests has changed.
+  if (files.length === 0) return reasons.includes("are unchanged") ? [] : ["no file is selected"];
 
   replaceSources({ root, paths, uses: selected.flatMap(({ uses }) => uses) });
   linkBuild({ root, checkout });

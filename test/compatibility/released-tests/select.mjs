@@ -1,6 +1,7 @@
-/** The rule that selects a release's tests: with their support files, they reach the product only through entry points. */
-import { readFileSync } from "node:fs";
+/** The rule that selects a release's tests: with their support files, they use only entry points, and have changed since. */
+import { existsSync, readFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
+import { isDue } from "../../../scripts/turns.mjs";
 import { EntryPoints } from "./entry-points.mjs";
 import { ALL, NONE, needsOf } from "./modules.mjs";
 
@@ -24,7 +25,7 @@ export const isProduct = (path) => /^packages\/.*\.[jt]s$/.test(path) && !/\.tes
  */
 export function selectTests({ root, paths, checkout, filters }) {
   const programs = paths.filter((path) => path.startsWith("test/") && path.endsWith(".mjs") && !REPOSITORY.test(path));
-  const context = { root, programs, released: new EntryPoints(root), current: new EntryPoints(checkout) };
+  const context = { root, checkout, programs, released: new EntryPoints(root), current: new EntryPoints(checkout) };
   return paths
     .filter((path) => /\.test\.(ts|mjs)$/.test(path))
     .filter((path) => filters.length === 0 || filters.some((filter) => path.includes(filter)))
@@ -34,7 +35,7 @@ export function selectTests({ root, paths, checkout, filters }) {
     });
 }
 
-function follow(test, { root, programs, released, current }) {
+function follow(test, { root, checkout, programs, released, current }) {
   const uses = [];
   const reached = new Map();
   const reach = (path, name) => reached.set(`${path} ${name}`, [path, name]);
@@ -67,7 +68,11 @@ function follow(test, { root, programs, released, current }) {
     for (const program of programs)
       if (strings.some((string) => basename(string) === basename(program))) reach(program, ALL);
   }
-  return { uses };
+  const isUnchanged = ([path]) =>
+    existsSync(join(checkout, path)) && readFileSync(join(checkout, path)).equals(readFileSync(join(root, path)));
+  // The checkout runs such a test itself.
+  if ([...reached.values()].every(isUnchanged)) return { reason: "are unchanged" };
+  return isDue(`released: ${test}`) ? { uses } : { reason: "are not due" };
 }
 
 function isRepositoryPath(string, text) {
