@@ -1,3 +1,4 @@
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import type { Finding, Report } from "../../harness/report.ts";
 import { EndedError } from "../../harness/subprocess.ts";
@@ -9,15 +10,20 @@ import { History, type Write } from "./history.ts";
 import { Member } from "./member.ts";
 import { type Duty, judgeGroup, ownWrites } from "./oracle.ts";
 import type { Order } from "./program.ts";
+import type { SmallDisk } from "./small-disk.ts";
 
 export const SHAPES = ["mesh", "ring", "line"] as const;
 export type Shape = (typeof SHAPES)[number];
 
 const SNAPSHOT_INTERVALS_MS = [700, 3000, 60_000];
+/** So short that a kill is likely to meet a snapshot. Nothing is restored from the twin, so it needs no history. */
+const TWIN_SNAPSHOT_INTERVAL_MS = 10;
 const FINDINGS_PER_GROUP_MAX = 3;
 
 export interface ClusterEnvironment {
   readonly folder: string;
+  /** Holds the directory of the unreliable member. */
+  readonly disk: SmallDisk | undefined;
   readonly report: Report;
   readonly plant: string | undefined;
   readonly tailBytesMax: number | undefined;
@@ -31,6 +37,8 @@ export class Cluster {
   readonly links: LoopbackProxy[] = [];
   readonly history: History = new History();
   readonly report: Report;
+  /** A further process, which began on a copy of a member's directory. */
+  twin: Member | undefined;
   readonly #environment: ClusterEnvironment;
   /** Members announce this address, which refuses everyone, so that no connection avoids the proxies. */
   #deadEnd: LoopbackProxy | undefined;
@@ -51,6 +59,15 @@ export class Cluster {
     return this.members.slice(1);
   }
 
+  get everyone(): readonly Member[] {
+    return this.twin === undefined ? this.members : [...this.members, this.twin];
+  }
+
+  get disk(): SmallDisk {
+    if (this.#environment.disk === undefined) throw new Error("no small disk is mounted");
+    return this.#environment.disk;
+  }
+
   /** Starts the members, and gives all of them the first state of every group. */
   async open(size: number, shape: Shape): Promise<void> {
     this.#deadEnd = await LoopbackProxy.open(0, () => undefined);
@@ -63,7 +80,7 @@ export class Cluster {
         if (high > low && (shape === "mesh" || high === low + 1 || closesRing)) await this.#link(from, to);
       }
     }
-    for (const member of this.members) this.#start(member);
+    for (const member of this.members) this.start(member);
     const { process } = this.reliable[0] as Member;
     await process.call("fill");
     for (const [group, { epoch, marks }] of Object.entries(await process.call("views"))) {
@@ -79,11 +96,30 @@ export class Cluster {
     for (const { links } of [this, from, to]) links.push(link);
   }
 
-  #start(member: Member): void {
+  /** Copies the directory of a stopped member, and links the copy to that member and its neighbours. */
+  async addTwin(original: Member): Promise<Member> {
+    let port = await unusedPort();
+    // The port of a stopped member looks unused.
+    while (this.members.some((member) => member.port === port)) port = await unusedPort();
+    const twin = new Member(`${original.name}-twin`, port);
+    cpSync(this.path(original.storage), this.path(twin.storage), { recursive: true });
+    // A mesh must stay complete, or its members would stop collecting.
+    const near = this.members.filter(({ links }) => links.some((link) => original.links.includes(link)));
+    for (const member of near) await this.#link(twin, member);
+    return (this.twin = twin);
+  }
+
+  /** Starts a process, without waiting for it or checking it. */
+  start(member: Member): void {
+    const index = this.members.indexOf(member);
     const options = {
       data: this.path(member.storage),
       announce: `/ip4/127.0.0.1/tcp/${this.#deadEnd?.port}`,
-      snapshotIntervalMs: SNAPSHOT_INTERVALS_MS[this.members.indexOf(member) % SNAPSHOT_INTERVALS_MS.length] as number,
+      durability: index % 3 === 1 ? ("sync" as const) : ("log" as const),
+      snapshotIntervalMs:
+        member === this.twin
+          ? TWIN_SNAPSHOT_INTERVAL_MS
+          : (SNAPSHOT_INTERVALS_MS[index % SNAPSHOT_INTERVALS_MS.length] as number),
       tailBytesMax: this.#environment.tailBytesMax,
       clockAheadMs: member === this.unreliable ? this.#clockAheadMs : 0,
       plant: this.#environment.plant,
@@ -92,13 +128,14 @@ export class Cluster {
   }
 
   path(name: string): string {
-    return join(this.#environment.folder, name);
+    const { disk, folder } = this.#environment;
+    return join(disk !== undefined && name === this.unreliable.name ? disk.path : folder, name);
   }
 
   /** Starts a stopped member, and checks what it has before it meets a peer. `inspect` sees that first. */
   async restart(member: Member, inspect?: (views: Views) => void): Promise<void> {
     await member.alone(async () => {
-      this.#start(member);
+      this.start(member);
       const views = await member.process.call("views");
       inspect?.(views);
       this.judge(`${member.storage} alone`, views, ownWrites(member.storage, Infinity));
@@ -133,6 +170,12 @@ export class Cluster {
     return Object.assign(write, { endedMs: Date.now(), stampedByMs: this.#readClocks() });
   }
 
+  /** It is a violation if a member does not acknowledge writes again by itself. */
+  async expectToResume(member: Member, write: () => Promise<Write>): Promise<void> {
+    const hasResumed = await until(async () => (await write()).isAcknowledged, this.#environment.patienceMs, 250);
+    if (!hasResumed) this.report.violation("STUCK", `${member.storage} does not resume writing`);
+  }
+
   judge(reader: string, views: Views, duty: Duty): void {
     for (const [group, view] of Object.entries(views)) {
       this.reportFindings(`${reader}, ${group}`, judgeGroup(this.history.of(group), view, duty));
@@ -152,7 +195,7 @@ export class Cluster {
     const differing = (): string[] =>
       GROUPS.filter((group) => new Set(all.map((views) => views[group]?.fingerprint)).size > 1);
     const areEqual = async (): Promise<boolean> => {
-      all = await Promise.all(this.members.map(({ process }) => process.call("views")));
+      all = await Promise.all(this.everyone.map(({ process }) => process.call("views")));
       return differing().length === 0;
     };
     await until(areEqual, this.#environment.patienceMs, 1000);
@@ -164,7 +207,7 @@ export class Cluster {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.members.map((member) => member.kill()));
+    await Promise.all(this.everyone.map((member) => member.kill()));
     await Promise.all([...this.links, this.#deadEnd].map(async (proxy) => await proxy?.close()));
   }
 }

@@ -1,21 +1,30 @@
-import { cpSync, renameSync, rmSync } from "node:fs";
+import { once } from "node:events";
+import { cpSync, readdirSync, renameSync, rmSync, watch } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { until, within } from "../../harness/waiting.ts";
 import type { Random } from "../../simulation/random.ts";
 import type { Backups, RestoreOrder } from "./backups.ts";
 import type { Cluster } from "./cluster.ts";
 import { LARGE_GROUPS, SMALL_GROUPS } from "./groups.ts";
+import type { Write } from "./history.ts";
 import type { Member } from "./member.ts";
 import type { Workload } from "./workload.ts";
 
 export const FAULTS = [
   "kill",
+  "kill-all",
+  "kill-at-start",
   "close",
   "pause",
   "cut",
   "isolate",
   "rollback",
+  "full-disk",
   "clock",
+  "clock-jump",
   "copy",
+  "copy-beside",
   "restore",
   "restore-at",
   "restore-twice",
@@ -25,6 +34,9 @@ export type Fault = (typeof FAULTS)[number];
 
 /** A few heartbeats, in which members reconnect and agree on what to collect. */
 const COLLECTION_MS = 5000;
+const HOUR_MS = 3_600_000;
+/** Only for hangs. */
+const WAIT_MS_MAX = 120_000;
 
 export interface FaultContext {
   readonly cluster: Cluster;
@@ -46,6 +58,10 @@ export async function inject(fault: Fault, context: FaultContext): Promise<void>
         await member[fault]();
         await cluster.restart(member);
       });
+    case "kill-all":
+      return await killAll(cluster);
+    case "kill-at-start":
+      return await member.turns.take(() => killAtStart(context, member));
     case "pause":
       return await member.turns.take(async () => {
         cluster.report.note(`pause ${member.storage}`);
@@ -66,12 +82,18 @@ export async function inject(fault: Fault, context: FaultContext): Promise<void>
       return await member.alone(aWhile);
     case "rollback":
       return await cluster.unreliable.turns.take(() => rollBack(context));
+    case "full-disk":
+      return await cluster.unreliable.turns.take(() => fillDisk(context));
     case "clock":
       return await cluster.unreliable.turns.take(async () => {
         await cluster.setClock(1000 + random.int(15_000));
         await sleep(500 + random.int(2000));
         await cluster.setClock(0);
       });
+    case "clock-jump":
+      return await cluster.unreliable.turns.take(() => jumpClock(context));
+    case "copy-beside":
+      return await member.turns.take(() => runBeside(context, member));
     case "copy":
       return await useCopy(context);
     case "restore":
@@ -86,10 +108,85 @@ export async function inject(fault: Fault, context: FaultContext): Promise<void>
   }
 }
 
+/** Leaves no memory from which a lost write could return. Turns are taken in one order, so two such faults cannot deadlock. */
+async function killAll(cluster: Cluster, [next, ...rest]: readonly Member[] = cluster.members): Promise<void> {
+  if (next !== undefined) return await next.turns.take(() => killAll(cluster, rest));
+  cluster.report.note("kill all");
+  await Promise.all(cluster.everyone.map((member) => member.kill()));
+  await Promise.all(cluster.everyone.map((member) => cluster.restart(member)));
+}
+
+/** Kills a member while it recovers from a kill. Most of a start loads modules, so the delay counts from the first change to a file. */
+async function killAtStart({ cluster, random }: FaultContext, member: Member): Promise<void> {
+  await member.kill();
+  const data = cluster.path(member.storage);
+  const watchers = readdirSync(data).map((name) => watch(join(data, name)));
+  try {
+    cluster.start(member);
+    const changed = Promise.race(watchers.map((watcher) => once(watcher, "change")));
+    await within(changed, WAIT_MS_MAX, `the start of ${member.storage}`);
+  } finally {
+    for (const watcher of watchers) watcher.close();
+  }
+  await sleep(random.int(random.pick([20, 200, 1000])));
+  cluster.report.note(`kill ${member.storage} at its start`);
+  await member.kill();
+  await cluster.restart(member);
+}
+
+/** Keeps a disk full until its member has refused a write. The member is then killed, or must resume by itself. */
+async function fillDisk({ cluster, workload, random }: FaultContext): Promise<void> {
+  const { disk, unreliable: member } = cluster;
+  const write = (): Promise<Write> => workload.add(member, "c/map", "log");
+  // Small writes still fit into the last page of a file, and a compaction frees space.
+  const isRefused = async (): Promise<boolean> => !(await disk.fill().then(write)).isAcknowledged;
+  const isKilled = random.chance(0.4);
+  try {
+    if (!(await until(isRefused, WAIT_MS_MAX))) throw new Error(`${member.storage} refuses no write on a full disk`);
+    cluster.report.note(`the disk of ${member.storage} is full`);
+    await sleep(100 + random.int(1500));
+    if (isKilled) await member.kill();
+  } finally {
+    disk.free();
+  }
+  if (isKilled) await cluster.restart(member);
+  await cluster.expectToResume(member, write);
+}
+
+/** Sets a clock back and then ahead, each by up to twice the skew that members tolerate. */
+async function jumpClock({ cluster, workload, random }: FaultContext): Promise<void> {
+  for (const aheadMs of [-random.int(2 * HOUR_MS), random.int(2 * HOUR_MS)]) {
+    cluster.report.note(`the clock of ${cluster.unreliable.storage} is off by ${aheadMs} ms`);
+    await cluster.setClock(aheadMs);
+    await sleep(500 + random.int(1000));
+  }
+  await cluster.setClock(0);
+  await cluster.expectToResume(cluster.unreliable, () => workload.add(cluster.unreliable, "c/map", "log"));
+}
+
+/**
+ * A copy of a directory writes beside the original, under the same identity. Then, as `DUPLICATE_IDENTITY` advises, it gets
+ * one of its own, and what it has acknowledged must reach the others.
+ */
+async function runBeside({ cluster, workload, random }: FaultContext, member: Member): Promise<void> {
+  await member.kill();
+  const twin = await cluster.addTwin(member);
+  cluster.report.note(`${twin.storage} runs beside ${member.storage}`);
+  await Promise.all([member, twin].map((each) => cluster.restart(each)));
+  // Both continue the same counter, whatever else is drawn.
+  await Promise.all([member, twin].map((each) => workload.add(each, "c/counter", "log")));
+  const end = performance.now() + 1500 + random.int(3000);
+  while (performance.now() < end) await workload.writeAtRandom(twin, random).then(() => sleep(random.int(60)));
+  await twin.kill();
+  rmSync(join(cluster.path(twin.storage), "secrets"), { recursive: true });
+  await cluster.restart(twin);
+}
+
 /** Copies a directory, lets its member work on, and then puts the copy in its place. */
 async function rollBack({ cluster, random }: FaultContext): Promise<void> {
   const member = cluster.unreliable;
-  const [data, copy] = [cluster.path(member.storage), cluster.path("earlier")];
+  const data = cluster.path(member.storage);
+  const copy = `${data}-earlier`;
   await member.kill();
   cpSync(data, copy, { recursive: true });
   const copied = cluster.history.writes.length;

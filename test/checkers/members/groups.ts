@@ -1,6 +1,6 @@
 // The groups of the members' checker. Each write leaves a mark of its own, so a value tells which writes it holds.
 import { createHash } from "node:crypto";
-import { type Node, type Replica, gCounter, lwwMap, orMap, orSet, pnCounter, struct } from "coppice";
+import { type Node, type Replica, gCounter, lwwMap, orLog, orMap, orSet, pnCounter, struct } from "coppice";
 import { defineTable, unchecked } from "coppice/collections";
 import { yjsDoc } from "coppice/yjs";
 import { canonical } from "../../harness/canonical.ts";
@@ -12,7 +12,7 @@ export interface GroupView {
   readonly marks: Readonly<Record<string, number>>;
   /** Whether only a part of one event is there. */
   readonly isTorn: boolean;
-  /** Equal for equal values and digests. */
+  /** Equal for equal values, digests and content hashes. */
   readonly fingerprint: string;
 }
 
@@ -20,7 +20,16 @@ export interface GroupView {
 export type Views = Readonly<Record<string, GroupView>>;
 
 export const SMALL_GROUPS: readonly string[] = Array.from({ length: 40 }, (_, index) => `c/small/s${index}`);
-export const LARGE_GROUPS: readonly string[] = ["c/counter", "c/map", "c/set", "c/text", "c/churn", "c/stock", "rows"];
+export const LARGE_GROUPS: readonly string[] = [
+  "c/counter",
+  "c/map",
+  "c/set",
+  "c/log",
+  "c/text",
+  "c/churn",
+  "c/stock",
+  "rows",
+];
 export const GROUPS: readonly string[] = [...LARGE_GROUPS, ...SMALL_GROUPS];
 
 export const ROWS = defineTable({
@@ -35,6 +44,7 @@ export const TYPES = {
   counter: struct({ total: gCounter, each: orMap(gCounter) }),
   map: lwwMap<string>(),
   set: orSet<string>(),
+  log: orLog<string>(),
   text: yjsDoc({ body: "text" }),
   /** Counters that all members raise and remove. They have no marks, and only need to converge. */
   churn: orMap(pnCounter),
@@ -85,8 +95,14 @@ function findMarks(kind: Kind, value: unknown): Found {
     case "counter":
       return Object.entries((value as { each: Counters }).each);
     case "map":
-      return once(Object.keys(value as object));
+      // A write stores its mark as key and value, so a wrong value shows as a mark that nobody wrote.
+      return once(
+        Object.entries(value as Record<string, string>).map(([key, held]) =>
+          held === key || key.startsWith("fill-") ? key : `${key}=${held}`,
+        ),
+      );
     case "set":
+    case "log":
       return once(value as string[]);
     case "text":
       return once((value as { body: string }).body.match(/(?<=<).*?(?=>)/g) ?? []);
@@ -133,7 +149,7 @@ export async function viewGroups(node: Node): Promise<Views> {
   const views = GROUPS.map((group) =>
     withGroup(node, group, (replica): [string, GroupView] => {
       const [kind, value] = [kindOf(group), replica.value()];
-      const fingerprint = `${replica.digest()} ${createHash("sha1").update(canonical(value)).digest("hex")}`;
+      const fingerprint = `${replica.digest()} ${replica.contentHash()} ${createHash("sha1").update(canonical(value)).digest("hex")}`;
       return [
         group,
         { epoch: replica.status.epoch, marks: marksOf(kind, value), isTorn: isTorn(kind, value), fingerprint },

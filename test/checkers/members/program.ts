@@ -15,6 +15,7 @@ export interface ProgramOptions {
   readonly listen: string;
   readonly announce: string;
   readonly peers: readonly string[];
+  readonly durability: "log" | "sync";
   readonly snapshotIntervalMs: number;
   /** Members with a short tail of recent events exchange whole states, which is where collection can go wrong. */
   readonly tailBytesMax: number | undefined;
@@ -25,7 +26,7 @@ export interface ProgramOptions {
 /** A write that the checker asks for. */
 export interface Order {
   readonly group: string;
-  /** `remove` takes the mark out of the map, and all marks out of the stock. */
+  /** `remove` takes the mark out of the map or the set, and all marks out of the stock. */
   readonly action: "add" | "remove";
   readonly mark: string;
   readonly ack: AckLevel;
@@ -65,6 +66,8 @@ function add(group: string, mutator: unknown, mark: string, plant?: string): voi
       return (mutator as Mutator<"map">).set(mark, mark);
     case "set":
       return plant === "drop" ? undefined : (mutator as Mutator<"set">).add(mark);
+    case "log":
+      return (mutator as Mutator<"log">).append(mark);
     case "text":
       return (mutator as Mutator<"text">).doc.getText("body").insert(0, `<${mark}>`);
     case "stock": {
@@ -105,7 +108,7 @@ async function fill(node: Node, write: MemberCalls["write"]): Promise<void> {
 }
 
 async function start(options: ProgramOptions): Promise<MemberCalls> {
-  const { data, listen, announce, peers, snapshotIntervalMs, tailBytesMax, plant } = options;
+  const { data, listen, announce, peers, durability, snapshotIntervalMs, tailBytesMax, plant } = options;
   let { clockAheadMs } = options;
   const store = createGroupStore(levelStorage(data));
   const node = await createNode({
@@ -114,6 +117,7 @@ async function start(options: ProgramOptions): Promise<MemberCalls> {
     transport: libp2pTransport({ listen: [listen], announce: [announce], peers, allow: "any", heartbeatMs: 1500 }),
     peerExchange: false,
     idleGraceMs: 300,
+    durability,
     snapshotIntervalMs,
     ...(tailBytesMax !== undefined && { limits: { tailBytesMax } }),
     now: () => Date.now() + clockAheadMs,
@@ -140,9 +144,10 @@ async function start(options: ProgramOptions): Promise<MemberCalls> {
         if (action === "add")
           return mutate((mutator) => add(group, mutator, mark, mark === "first" ? undefined : plant));
         const value = replica.value() as object;
-        const keys = Object.keys(value).filter((key) => kind === "stock" || key === mark);
+        const present = kind === "set" ? (value as string[]) : Object.keys(value);
+        const keys = present.filter((key) => kind === "stock" || key === mark);
         outcome.removed = kind === "stock" ? Object.keys(marksOf(kind, value)) : keys;
-        return mutate((mutator) => keys.forEach((key) => (mutator as Mutator<"map" | "stock">).delete(key)));
+        return mutate((mutator) => keys.forEach((key) => (mutator as Mutator<"map" | "set" | "stock">).delete(key)));
       });
     } catch (error) {
       const code = codeOf(error);

@@ -1,4 +1,5 @@
 // Members in real processes, over libp2p and LevelDB, write while they are killed, cut off, copied and restored.
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { UsageError, oneOf } from "../../harness/options.ts";
 import { Random } from "../../simulation/random.ts";
@@ -9,6 +10,7 @@ import { Backups } from "./backups.ts";
 import { Cluster, SHAPES } from "./cluster.ts";
 import { FAULTS, type Fault, inject, switchDirectory } from "./faults.ts";
 import { AT_THE_END } from "./oracle.ts";
+import { SmallDisk } from "./small-disk.ts";
 import { Workload } from "./workload.ts";
 
 interface Options {
@@ -40,14 +42,17 @@ export const members: Checker<Options, Fault, Plant> = {
     const { options, folder, report, plant } = round;
     if (options.members < 3) throw new UsageError("--members takes at least 3");
     const tailBytesMax = round.seed % 2 === 0 ? 1024 : undefined;
-    const cluster = new Cluster({ folder, report, plant, tailBytesMax, patienceMs: options.patience * 1000 });
+    const disk = round.faults.includes("full-disk") ? SmallDisk.mount(join(folder, "small-disk")) : undefined;
+    const faults = round.faults.filter((fault) => fault !== "full-disk" || disk !== undefined);
+    if (faults.length < round.faults.length) report.count("left out without the right to mount", "full-disk");
+    const cluster = new Cluster({ folder, disk, report, plant, tailBytesMax, patienceMs: options.patience * 1000 });
     try {
       await cluster.open(options.members, oneOf("shape", options.shape, SHAPES));
       const workload = new Workload(cluster);
-      await writeUnderFaults(round, cluster, workload);
+      await writeUnderFaults({ ...round, faults }, cluster, workload);
       await conclude(cluster, workload);
     } finally {
-      await cluster.close();
+      await cluster.close().finally(() => disk?.unmount());
     }
   },
 };
@@ -69,25 +74,36 @@ async function writeUnderFaults(
     }
   }
   const backups = new Backups(cluster, round.plant === "skip-restore");
-  const deck = new Deck(round.faults, new Random(seed, "faults"));
+  const happen = async (fault: Fault, random: Random): Promise<void> => {
+    report.note(`fault: ${fault}`);
+    await inject(fault, { cluster, workload, backups, random });
+    report.count("faults", fault);
+  };
+  const dealt = round.faults.filter((fault) => fault !== "clock-jump");
+  const deck = new Deck(dealt, new Random(seed, "faults"));
   const end = performance.now() + round.options.roundSeconds * 1000;
   const isOver = (): boolean => signal.aborted || (performance.now() > end && deck.hasDealtAll);
   const faults = new Loops(report, isOver);
   let count = 0;
+  let twins = 0;
   for (let index = 0; index < FAULTS_AT_ONCE; index++) {
     faults.start(async () => {
       const [fault, random] = [deck.deal(), new Random(seed, `fault ${++count}`)];
       await sleep(200 + random.int(2000));
-      if (fault === undefined) return;
-      report.count("faults", fault);
-      report.note(`fault: ${fault}`);
-      await inject(fault, { cluster, workload, backups, random });
+      // A twin runs until the end, so a round has only one.
+      if (fault === undefined || (fault === "copy-beside" && ++twins > 1)) return;
+      await happen(fault, random);
     });
   }
   await faults.ended();
-  // The last restore, too, must meet writers.
-  await sleep(2000);
-  await writers.stop();
+  try {
+    // The last restore, too, must meet writers.
+    await sleep(2000);
+    // Last, because a restore to a time cannot be judged once timestamps are hours off.
+    if (round.faults.includes("clock-jump") && !signal.aborted) await happen("clock-jump", new Random(seed, "jump"));
+  } finally {
+    await writers.stop();
+  }
 }
 
 async function conclude(cluster: Cluster, workload: Workload): Promise<void> {
@@ -100,11 +116,12 @@ async function conclude(cluster: Cluster, workload: Workload): Promise<void> {
     await switchDirectory(cluster, member, "close");
     all = await cluster.converge();
   }
-  const judgeAll = (): void => all.forEach((views, index) => cluster.judge(`m${index}`, views, AT_THE_END));
+  const judgeAll = (): void =>
+    all.forEach((views, index) => cluster.judge(`${cluster.everyone[index]?.name}`, views, AT_THE_END));
   // Before any further write, which could repair what is wrong.
   judgeAll();
   if (report.violations.size > before) return;
-  await Promise.all(cluster.members.map((member) => workload.writeEverywhere(member)));
+  await Promise.all(cluster.everyone.map((member) => workload.writeEverywhere(member)));
   all = await cluster.converge();
   judgeAll();
 }

@@ -5,8 +5,20 @@ import { LARGE_GROUPS, SMALL_GROUPS } from "./groups.ts";
 import type { Write } from "./history.ts";
 import type { Member } from "./member.ts";
 
-const ACKS: readonly AckLevel[] = ["memory", "log", "log", "sync", { replicas: 1 }];
-const CHOICES = ["c/counter", "c/map", "c/map", "remove", "c/set", "small", "c/text", "c/text", "rows", "c/churn"];
+const ACKS: readonly AckLevel[] = ["memory", "log", "log", "sync", { replicas: 1 }, { replicas: 1, durable: true }];
+const CHOICES = [
+  "c/counter",
+  "c/map",
+  "c/map",
+  "remove",
+  "c/set",
+  "c/log",
+  "small",
+  "c/text",
+  "c/text",
+  "rows",
+  "c/churn",
+];
 /** Writes to the stock are large, so they are rare. */
 const STOCK_SHARE = 0.01;
 const ACK_TIMEOUT_MS = 4000;
@@ -26,7 +38,7 @@ export class Workload {
     const [choice, ack] = [random.pick(CHOICES), random.pick(ACKS)];
     if (random.chance(STOCK_SHARE)) {
       await (random.chance(0.2) ? this.clearStock(member, ack) : this.add(member, "c/stock", ack));
-    } else if (choice === "remove") await this.#removeFromMap(member, ack, random);
+    } else if (choice === "remove") await this.#removeRecent(member, ack, random);
     else await this.add(member, choice === "small" ? random.pick(SMALL_GROUPS) : choice, ack);
   }
 
@@ -54,10 +66,12 @@ export class Workload {
     });
   }
 
-  async #removeFromMap(member: Member, ack: AckLevel, random: Random): Promise<void> {
+  async #removeRecent(member: Member, ack: AckLevel, random: Random): Promise<void> {
     const recent = this.#cluster.history.writes
       .slice(-200)
-      .filter(({ group, action, isAcknowledged }) => group === "c/map" && action === "add" && isAcknowledged);
+      .filter(
+        ({ group, action, isAcknowledged }) => ["c/map", "c/set"].includes(group) && action === "add" && isAcknowledged,
+      );
     if (recent.length === 0) return;
     const { group, mark } = random.pick(recent);
     await this.#cluster.write(member, { group, action: "remove", mark, ack, timeoutMs: ACK_TIMEOUT_MS });
