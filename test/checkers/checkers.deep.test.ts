@@ -1,24 +1,26 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { chmodSync } from "node:fs";
-import { describe, expect, onTestFinished, test } from "vitest";
-import { hasPostgres } from "../support/postgres-server.ts";
+import { chmodSync, existsSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, onTestFailed, onTestFinished, test } from "vitest";
+import { PGBOUNCER, hasPostgres } from "../support/postgres-server.ts";
 import { temporaryDirectory } from "../support/temporary.ts";
-import { IS_FULL } from "../support/depth.ts";
+import { firstSeed, isDue } from "../support/turns.ts";
+import { FAULTS as FLEET_FAULTS } from "./fleet/faults.ts";
+import { FAULTS as MEMBER_FAULTS } from "./members/faults.ts";
+import { SmallDisk } from "./members/small-disk.ts";
 
 const MAIN = fileURLToPath(new URL("../dist/checkers/main.js", import.meta.url));
-const SEED = process.env["SEED"] ?? "1";
 /** Above the checkers' own limits, so that a hang ends with their report. */
 const LIMIT = { timeout: 900_000 };
 
-/** One planted error shows that a checker can fail. */
-const sliced = <Plant>(plants: readonly Plant[]): readonly Plant[] => (IS_FULL ? plants : plants.slice(0, 1));
-
-function run(command: string): Promise<{ status: unknown; output: string }> {
+function run(command: string, seed: number): Promise<{ status: unknown; output: string }> {
   // A round with violations keeps its files, so they go where the test removes them. PostgreSQL must be able to enter.
   const folder = temporaryDirectory("checker");
   chmodSync(folder, 0o755);
-  const args = [MAIN, ...command.split(" "), "--seed", SEED];
+  const seeded = `${command} --seed ${process.env["SEED"] ?? seed}`;
+  onTestFailed(() => console.error(`To repeat this round: npm run checker -- ${seeded}`));
+  const args = [MAIN, ...seeded.split(" ")];
   return new Promise((resolve) => {
     const child = execFile(process.execPath, args, { env: { ...process.env, TMPDIR: folder } }, (error, out, err) =>
       resolve({ status: error === null ? 0 : error.code, output: out + err }),
@@ -27,62 +29,68 @@ function run(command: string): Promise<{ status: unknown; output: string }> {
   });
 }
 
-async function expectToHold(command: string): Promise<void> {
-  const { status, output } = await run(command);
+/** Runs a round, in which each of `faults` must happen. */
+async function expectToHold(name: string, flags: string, faults: readonly string[] = []): Promise<void> {
+  const { status, output } = await run(`${name} ${flags}`, firstSeed(`checker ${name}`));
   expect(output).toMatch(/^0 violations$/m);
   expect(status).toBe(0);
+  for (const fault of faults) expect(output).toMatch(new RegExp(`^faults:.* ${fault} \\d`, "m"));
 }
 
-async function expectViolation(command: string, kind: string): Promise<void> {
-  const { status, output } = await run(command);
-  expect(output).toMatch(new RegExp(`^violations: .*\\b${kind} \\d`, "m"));
-  expect(status).toBe(1);
+/** The seed is fixed, because the subject is the oracle. */
+function testPlant(name: string, plant: string, kind: string, flags: string): void {
+  test.runIf(isDue(`checker ${name}: ${plant}`))(`notices the planted error ${plant}`, async () => {
+    const { status, output } = await run(`${name} ${flags} --plant ${plant}`, 1);
+    expect(output).toMatch(new RegExp(`^violations: .*\\b${kind} \\d`, "m"));
+    expect(status).toBe(1);
+  });
+}
+
+function mayMount(): boolean {
+  const disk = SmallDisk.mount(join(temporaryDirectory("mount"), "disk"));
+  disk?.unmount();
+  return disk !== undefined;
 }
 
 describe("the members' checker", LIMIT, () => {
-  const short = "members --members 3 --round-seconds 0";
+  const short = "--members 3 --round-seconds 0";
 
-  test("holds under each default fault", () => expectToHold(short));
+  test("holds under each default fault", async () => {
+    const faults = MEMBER_FAULTS.filter((fault) => fault !== "full-disk" || mayMount());
+    if (!faults.includes("full-disk")) console.warn("The fault full-disk is left out: it needs the right to mount.");
+    await expectToHold("members", short, faults);
+  });
 
-  test.each(
-    sliced([
-      ["drop", "none", "LOST"],
-      ["double", "none", "DOUBLED"],
-      ["skip-restore", "restore", "WRONG_EPOCH"],
-    ] as const),
-  )("notices the planted error %s", (plant, faults, kind) =>
-    expectViolation(`${short} --faults ${faults} --plant ${plant}`, kind),
-  );
+  testPlant("members", "drop", "LOST", `${short} --faults none`);
+  testPlant("members", "double", "DOUBLED", `${short} --faults none`);
+  testPlant("members", "skip-restore", "WRONG_EPOCH", `${short} --faults restore`);
 });
 
 describe("the clients' checker", LIMIT, () => {
-  test("holds under the default faults", () => expectToHold("clients"));
+  const short = "--steps 10 --faults none";
+
+  test("holds under the default faults", () => expectToHold("clients", "--faults default"));
 
   test("sets nothing aside under everyday faults", () =>
-    expectToHold("clients --faults links,client-restart,client-kill,server-restart,server-kill,idle,tokens"));
+    expectToHold("clients", "--faults links,client-restart,client-kill,server-restart,server-kill,idle,tokens"));
 
+  testPlant("clients", "drop", "LOST", short);
+  testPlant("clients", "double", "DOUBLED", short);
   // A client that is cut off never recovers, so waiting for it would only cost time.
-  test.each(
-    sliced([
-      ["drop", "LOST", 120],
-      ["double", "DOUBLED", 120],
-      ["mute", "STUCK", 1],
-    ] as const),
-  )("notices the planted error %s", (plant, kind, patience) =>
-    expectViolation(`clients --steps 10 --faults none --patience ${patience} --plant ${plant}`, kind),
-  );
+  testPlant("clients", "mute", "STUCK", `${short} --patience 1`);
 });
 
 describe.runIf(hasPostgres)("the fleet's checker", LIMIT, () => {
-  test("holds under each default fault", () => expectToHold("fleet --servers 2 --round-seconds 0"));
+  const short = "--servers 1 --round-seconds 0 --faults none --patience 2";
 
-  test.each(
-    sliced([
-      ["drop", "LOST"],
-      ["double", "DOUBLED"],
-      ["exit", "EXITED"],
-    ] as const),
-  )("notices the planted error %s", (plant, kind) =>
-    expectViolation(`fleet --servers 1 --round-seconds 0 --faults none --patience 2 --plant ${plant}`, kind),
-  );
+  test("holds under each default fault", () => expectToHold("fleet", "--servers 2 --round-seconds 0", FLEET_FAULTS));
+
+  test.runIf(existsSync(PGBOUNCER) && isDue("checker fleet: pgbouncer"))("holds behind PgBouncer", () => {
+    const faults = ["kill", "freeze", "cut-database", "silence", "terminate"];
+    return expectToHold("fleet", `--servers 2 --round-seconds 0 --pgbouncer --faults ${faults.join(",")}`, faults);
+  });
+
+  testPlant("fleet", "drop", "LOST", short);
+  testPlant("fleet", "double", "DOUBLED", short);
+  testPlant("fleet", "exit", "EXITED", short);
 });
