@@ -1,10 +1,9 @@
-// Counters in a fleet of three processes behind nginx, under faults. FLEET_ROUNDS=10 repeats the faults.
+// A rolling deploy of a fleet of three daemons behind nginx. Faults are the subject of the fleet's checker.
 import { setTimeout as sleep } from "node:timers/promises";
 import { gCounter } from "coppice";
 import { createHttpClient } from "coppice/http-client";
 import { expect, test } from "vitest";
 import { NO_FLEETS, canRunFleets, fleetUrl } from "../support/fleet-database.ts";
-import { LoopbackProxy } from "../support/loopback-proxy.ts";
 import { unusedPort } from "../support/reverse-proxy.ts";
 import type { Daemon } from "./daemon.test-support.ts";
 import {
@@ -17,24 +16,20 @@ import {
   users,
 } from "./fleet.test-support.ts";
 
-const ROUNDS = Number(process.env["FLEET_ROUNDS"] ?? 1);
 const GROUPS = ["a", "b", "c"];
-/** The write whose key a killed server had claimed waits half a minute, and others go on meanwhile. */
 const IN_FLIGHT_MAX = 60;
 const STEP_MS_MAX = 1500;
 
 test.skipIf(!canRunFleets)(
-  `no write fails, is lost or counts twice under kills, freezes, cut connections and a rolling deploy (${NO_FLEETS})`,
-  { timeout: 900_000 * ROUNDS },
+  `no write fails, is lost or counts twice in a rolling deploy (${NO_FLEETS})`,
+  { timeout: 900_000 },
   async () => {
     const database = await fleetDatabase();
-    await using direct = await LoopbackProxy.open(0, database.direct);
-    await using pooled = await LoopbackProxy.open(0, database.pooled);
     const ports = [await unusedPort(), await unusedPort(), await unusedPort(), await unusedPort()];
     const [balancer, { flags, sign }] = [await startBalancer(ports), await users()];
     const common = [...balancer.flags, ...flags, "--snapshot-interval", "1", "--drain", "off"];
     const start = (slot: number): Promise<Daemon> => {
-      const address = fleetUrl((slot % 2 === 0 ? direct : pooled).port, "faults");
+      const address = fleetUrl(slot % 2 === 0 ? database.direct : database.pooled, "deploy");
       return startServer(address, "--http", `127.0.0.1:${ports[slot]}`, ...common);
     };
     // Oldest first. The remaining slot is for the next server of a deploy.
@@ -76,33 +71,17 @@ test.skipIf(!canRunFleets)(
         await sleep(20, undefined, { signal });
       }
     };
-    const replaceOldest = async (signal: "SIGKILL" | "SIGTERM"): Promise<void> => {
+    const replaceOldest = async (): Promise<void> => {
       servers.push({ slot: free, daemon: await start(free) });
       await progress();
       for (const { slot, daemon } of servers.splice(0, 1)) {
-        expect((await daemon.stop(signal)).status).toBe(signal === "SIGKILL" ? null : 0);
+        expect((await daemon.stop("SIGTERM")).status).toBe(0);
         free = slot;
       }
     };
 
     try {
-      for (let round = 0; round < ROUNDS; round++) {
-        for (const { daemon } of servers.slice(0, 2)) {
-          await progress();
-          daemon.child.kill("SIGSTOP");
-          await progress();
-          daemon.child.kill("SIGCONT");
-        }
-        for (const way of [direct, pooled]) {
-          await progress();
-          way.cut();
-          await progress();
-          way.reset();
-          way.heal();
-        }
-        await database.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'coppice'");
-        for (const signal of ["SIGTERM", "SIGKILL", "SIGKILL"] as const) await replaceOldest(signal);
-      }
+      for (let left = servers.length; left > 0; left--) await replaceOldest();
       await progress();
     } finally {
       stop.abort();
@@ -117,6 +96,5 @@ test.skipIf(!canRunFleets)(
     await Promise.all(servers.map(({ daemon }) => daemon.stop("SIGKILL")));
     await start(free);
     for (const id of GROUPS) expect((await http.read(`shared/${id}`)).value).toBe(3 * steps);
-    if ("FLEET_ROUNDS" in process.env) console.log(`${9 * steps} increments, ${acknowledged} of them over HTTP`);
   },
 );
