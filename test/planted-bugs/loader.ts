@@ -23,11 +23,10 @@ export async function load(
   nextLoad: (url: string, context: unknown) => Promise<Loaded>,
 ): Promise<Loaded> {
   const loaded = await nextLoad(url, context);
-  const bug = [planted, planted?.also].find((each) => each !== undefined && url.endsWith(`/${each.file}`));
-  if (bug === undefined) return loaded;
+  if (planted === undefined || !url.endsWith(`/${planted.file}`)) return loaded;
   const { source } = loaded;
   const text = typeof source === "string" ? source : new TextDecoder().decode(source);
-  return { ...loaded, source: plant(text, bug) + markingCode(bug) };
+  return { ...loaded, source: plant(text, planted) + markingCode(planted) };
 }
 
 function markingCode({ markFile }: Planting): string {
@@ -35,9 +34,12 @@ function markingCode({ markFile }: Planting): string {
   return `\nimport { writeFileSync as markPlanted } from "node:fs"; markPlanted(${JSON.stringify(markFile)}, "");`;
 }
 
-/** The text with the fault in it. Throws when its place is not there exactly once: then the list must be mended. */
+/** The text with the fault in it. Throws when its place is not there exactly once. */
 export function plant(text: string, { name, file, find, replace }: PlantedBug): string {
   const times = text.split(find).length - 1;
-  if (times !== 1) throw new Error(`planted bug "${name}": its place is ${times} times in ${file}`);
-  return text.replace(find, () => replace);
+  if (times === 1) return text.replace(find, () => replace);
+  throw new Error(
+    `planted bug "${name}": its place is ${times} times in ${file}. Update the bug in test/planted-bugs. ` +
+      "A bug that names a scripted test may be retired instead when its place moves, because it has proved that test once.",
+  );
 }

@@ -15,7 +15,6 @@ const { values } = parseArgs({
   options: {
     seeds: { type: "string", default: "1000" },
     only: { type: "string", default: "" },
-    every: { type: "string", default: "1" },
     workers: { type: "string", default: "2" },
     record: { type: "boolean", default: false },
   },
@@ -38,8 +37,8 @@ function tryBug(bug: PlantedBug): Promise<Catch> {
   });
 }
 
-const named = PLANTED_BUGS.filter(({ name }) => name.includes(values.only));
-const bugs = named.filter((_, index) => index % Number(values.every) === 0);
+const bugs = PLANTED_BUGS.filter(({ name }) => name.includes(values.only));
+if (bugs.length === 0) throw new Error(`no planted bug has "${values.only}" in its name`);
 const waiting = bugs.values();
 let missed = 0;
 

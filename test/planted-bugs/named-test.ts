@@ -10,6 +10,8 @@ import type { Planting } from "./loader.ts";
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 /** A busy machine causes timeouts too, and a `ReferenceError` means that the replacement no longer fits the code around it. */
 const INCONCLUSIVE = /^(Error: (Test timed out|Hook timed out|the world has not ended)|ReferenceError)/;
+/** These projects repeat files on the sources, which do not have the bug. */
+const REPEATS = new Set(["nginx", "fleet"]);
 
 /**
  * Returns how the test fails with the bug, or undefined if it passes. Throws if the result proves nothing. It changes
@@ -41,11 +43,13 @@ function plantingOption(data: Planting): string {
 }
 
 async function runTest({ file, name }: NamedTest, planting: Planting): Promise<TestResult> {
-  // With a depth, tests import the built packages.
-  Object.assign(process.env, { COPPICE_TEST_DEPTH: "deep", NODE_OPTIONS: plantingOption(planting) });
+  // A test must draw the same inputs in every turn. At this depth it imports the built packages, and skips no variation.
+  delete process.env["COPPICE_TEST_TURN"];
+  delete process.env["SEED"];
+  Object.assign(process.env, { COPPICE_TEST_DEPTH: "full", NODE_OPTIONS: plantingOption(planting) });
   const testNamePattern = new RegExp(`^${name.replaceAll(/\W/g, "\\$&")}$`);
   const vitest = await startVitest("test", [file], { root: ROOT, watch: false, reporters: [{}], testNamePattern });
-  const modules = vitest.state.getTestModules();
+  const modules = vitest.state.getTestModules().filter(({ project }) => !REPEATS.has(project.name));
   const [error] = modules.flatMap((each) => each.errors());
   if (error !== undefined) throw new Error(`${file} cannot be loaded: ${error.message}`);
   const results = modules.flatMap((each) => Array.from(each.children.allTests(), (test) => test.result()));

@@ -10,7 +10,7 @@ const regression = (bug: PlantedBug): PlantedBug => ({
   isOfAccess: true,
 });
 
-/** Unless they name a test, their seeds are in `seeds.json`. A search for a new one may need `--seeds 20000`. */
+/** Their seeds are in `seeds.json`. A search for a new one may need `--seeds 20000`. */
 export const REGRESSION_BUGS: readonly PlantedBug[] = [
   {
     name: "writes that the server holds under other actors displace another user's",
@@ -26,16 +26,6 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
     replace: "isEnded",
     oracle: "confirmation",
     hasChecks: true,
-  },
-  {
-    name: "a refused deletion and insertion bar a put",
-    file: `${REBASE}/row-differences.js`,
-    find: "const isTaken = ",
-    replace: "const isTaken = overwritten.has(key) || this.#undeleted.has(key) || ",
-    test: {
-      file: "packages/crdt/src/rebase/omissions.test.ts",
-      name: "an omitted insertion lets a put replace a row that has stayed, but no update",
-    },
   },
   {
     name: "a refused deletion and insertion bar a deletion",

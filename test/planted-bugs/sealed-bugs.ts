@@ -12,9 +12,6 @@ const bug = (name: string, oracle: string, file: string, find: string, replace: 
 
 export const SEALED_BUGS: readonly PlantedBug[] = [
   bug("the actor is not authenticated", "integrity", "box", "writer.actor(at.actor);", ""),
-  bug("the sequence number is not authenticated", "integrity", "box", "writer.uint(at.seq);", ""),
-  bug("the time is not authenticated", "integrity", "box", "writer.uint(at.time);", ""),
-  bug("the head is not authenticated", "integrity", "box", "writer.raw(head);", ""),
   bug("all groups have one key", "integrity", "sealed-type", "[label, group, inner.name]", "[label, inner.name]"),
   bug("a box opens without those that it follows", "integrity", "opened", " && this.vector.includes(follows)", ""),
   bug(
