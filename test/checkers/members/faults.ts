@@ -34,6 +34,8 @@ export type Fault = (typeof FAULTS)[number];
 
 /** A few heartbeats, in which members reconnect and agree on what to collect. */
 const COLLECTION_MS = 5000;
+/** Longer than most delays before a redial. */
+const MEETING_MS_MAX = 15_000;
 const HOUR_MS = 3_600_000;
 /** Only for hangs. */
 const WAIT_MS_MAX = 120_000;
@@ -92,8 +94,11 @@ export async function inject(fault: Fault, context: FaultContext): Promise<void>
       });
     case "clock-jump":
       return await cluster.unreliable.turns.take(() => jumpClock(context));
-    case "copy-beside":
-      return await member.turns.take(() => runBeside(context, member));
+    case "copy-beside": {
+      // It must dial, because nobody dials a member while its copy is connected.
+      const original = random.pick(cluster.members.filter(({ peers }) => peers.length > 0));
+      return await original.turns.take(() => runBeside(context, original));
+    }
     case "copy":
       return await useCopy(context);
     case "restore":
@@ -175,6 +180,12 @@ async function runBeside({ cluster, workload, random }: FaultContext, member: Me
   await Promise.all([member, twin].map((each) => cluster.restart(each)));
   // Both continue the same counter, whatever else is drawn.
   await Promise.all([member, twin].map((each) => workload.add(each, "c/counter", "log")));
+  const haveMet = async (): Promise<boolean> =>
+    (await Promise.all([member, twin].map(({ process }) => process.call("hasNoticed", "DUPLICATE_IDENTITY")))).includes(
+      true,
+    );
+  // Another fault may keep them apart, so this is only counted.
+  if (await until(haveMet, MEETING_MS_MAX, 250)) cluster.report.count("checks", "copies noticed");
   const end = performance.now() + 1500 + random.int(3000);
   while (performance.now() < end) await workload.writeAtRandom(twin, random).then(() => sleep(random.int(60)));
   await twin.kill();

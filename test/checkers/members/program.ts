@@ -49,6 +49,7 @@ export interface MemberCalls {
   views(): Promise<Views>;
   backUp(file: string): Promise<void>;
   setClock(aheadMs: number): void;
+  hasNoticed(code: string): boolean;
   close(): Promise<void>;
 }
 
@@ -110,6 +111,7 @@ async function fill(node: Node, write: MemberCalls["write"]): Promise<void> {
 async function start(options: ProgramOptions): Promise<MemberCalls> {
   const { data, listen, announce, peers, durability, snapshotIntervalMs, tailBytesMax, plant } = options;
   let { clockAheadMs } = options;
+  const noticed = new Set<string>();
   const store = createGroupStore(levelStorage(data));
   const node = await createNode({
     types: Object.values(TYPES),
@@ -121,7 +123,10 @@ async function start(options: ProgramOptions): Promise<MemberCalls> {
     snapshotIntervalMs,
     ...(tailBytesMax !== undefined && { limits: { tailBytesMax } }),
     now: () => Date.now() + clockAheadMs,
-    onNotice: forwardNotice,
+    onNotice(notice) {
+      noticed.add(notice.code);
+      forwardNotice(notice);
+    },
   });
   const table = await openTable(node, ROWS);
   // Only groups in memory are collected, so this one stays open.
@@ -163,6 +168,7 @@ async function start(options: ProgramOptions): Promise<MemberCalls> {
     views: () => viewGroups(node),
     backUp: (file) => pipeline(exportGroups(store, { history: true }), createWriteStream(file)),
     setClock: (aheadMs) => void (clockAheadMs = aheadMs),
+    hasNoticed: (code) => noticed.has(code),
     close: () => node.close(),
   };
 }
