@@ -36,7 +36,9 @@ describe.each(PLANTED_BUGS.map((bug) => [bug.name, bug] as const))("planted bug:
   });
 
   test.runIf(isDue(`planted bug: ${name}`))("is noticed", { tags: "deep", timeout: TIMEOUT_MS }, async () => {
-    const advice = `repeat with: npm run planted-bugs -- --only "${name}"\n`;
-    expect(await reportOf(name), advice).toContain("\n1 of 1 planted bugs noticed");
+    const report = await reportOf(name);
+    expect(report, `repeat with: npm run planted-bugs -- --only "${name}"\n`).toContain(
+      "\n1 of 1 planted bugs noticed",
+    );
   });
 });
