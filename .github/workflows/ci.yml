@@ -4,9 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
-  # These two run the long campaigns whole.
-  schedule:
-    - cron: "17 2 * * *"
+  # A manual run has all variations.
   workflow_dispatch:
 
 permissions:
@@ -19,7 +17,11 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
     # `.ci/run` installs Debian's packages as root. Its tests create network namespaces and trace processes, which needs privileges.
     container:
       image: node:20-bookworm
@@ -27,13 +29,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The compatibility tests build the released commits.
+          # The compatibility tests build the released commits, and the number of commits selects the variations.
           fetch-depth: 0
           persist-credentials: false
       # The checkout belongs to another user than the container's.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: bash .ci/run
-        timeout-minutes: 60
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: bash .ci/run --full
+      - run: bash .ci/run --shard ${{ matrix.shard }}/${{ strategy.job-total }} ${{ github.event_name == 'workflow_dispatch' && '--full' || '' }}
