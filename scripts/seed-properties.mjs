@@ -4,8 +4,8 @@ import { configureGlobal } from "fast-check";
 import { expect, inject } from "vitest";
 import { lapOf } from "./turns.mjs";
 
-/** No campaign tries more, so no lap repeats a seed of another. */
-const SEEDS_PER_LAP = 1000;
+/** More than any campaign tries. A prime, because some choose their setup by a remainder of the seed. */
+const SEEDS_PER_LAP = 1009;
 
 const file = relative(`${import.meta.dirname}/..`, expect.getState().testPath).replaceAll(sep, "/");
 // Files share processes, so the variable may still have the value of the previous file.

@@ -3,9 +3,9 @@ import { fileURLToPath } from "node:url";
 import { chmodSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFailed, onTestFinished, test } from "vitest";
+import { firstSeed, isDue } from "../../scripts/turns.mjs";
 import { PGBOUNCER, hasPostgres } from "../support/postgres-server.ts";
 import { temporaryDirectory } from "../support/temporary.ts";
-import { firstSeed, isDue } from "../support/turns.ts";
 import { FAULTS as FLEET_FAULTS } from "./fleet/faults.ts";
 import { FAULTS as MEMBER_FAULTS } from "./members/faults.ts";
 import { SmallDisk } from "./members/small-disk.ts";
@@ -18,7 +18,7 @@ function run(command: string, seed: number): Promise<{ status: unknown; output: 
   // A round with violations keeps its files, so they go where the test removes them. PostgreSQL must be able to enter.
   const folder = temporaryDirectory("checker");
   chmodSync(folder, 0o755);
-  const seeded = `${command} --seed ${process.env["SEED"] ?? seed}`;
+  const seeded = `${command} --seed ${seed}`;
   onTestFailed(() => console.error(`To repeat this round: npm run checker -- ${seeded}`));
   const args = [MAIN, ...seeded.split(" ")];
   return new Promise((resolve) => {
@@ -31,7 +31,7 @@ function run(command: string, seed: number): Promise<{ status: unknown; output: 
 
 /** Runs a round, in which each of `faults` must happen. */
 async function expectToHold(name: string, flags: string, faults: readonly string[] = []): Promise<void> {
-  const { status, output } = await run(`${name} ${flags}`, firstSeed(`checker ${name}`));
+  const { status, output } = await run(`${name} ${flags}`, firstSeed());
   expect(output).toMatch(/^0 violations$/m);
   expect(status).toBe(0);
   for (const fault of faults) expect(output).toMatch(new RegExp(`^faults:.* ${fault} \\d`, "m"));

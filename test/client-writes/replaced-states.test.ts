@@ -1,4 +1,4 @@
-// Single decisions that a client or a tab makes when its state is replaced. Each test notices a planted bug.
+// Single decisions that a client or a tab makes when its state is replaced.
 import { checkValue, createNode, createUndoManager, lwwMap, pnCounter } from "coppice";
 import { sharedTabs } from "coppice/tabs";
 import { SimulatedDisk } from "coppice/testing";
