@@ -10,7 +10,7 @@ const regression = (bug: PlantedBug): PlantedBug => ({
   isOfAccess: true,
 });
 
-/** Their seeds are in `seeds.json`. A search for a new one may need `--seeds 20000`. */
+/** Their seeds are in `seeds.json`. When one loses its case, replace the bug by a scripted test. */
 export const REGRESSION_BUGS: readonly PlantedBug[] = [
   {
     name: "writes that the server holds under other actors displace another user's",

@@ -53,8 +53,10 @@ describe.each(REGRESSIONS)("the world of the planted bug: %s", (_, bug, seed) =>
   });
 
   test("fails with it", { tags: "deep" }, async () => {
-    // If the seed no longer reaches the case, find another or write a scripted test.
-    expect(await runPlanted(bug, seed)).toMatchObject({ seed, oracle: bug.oracle });
+    expect(await runPlanted(bug, seed), "if the seed has lost its case, replace it by a scripted test").toMatchObject({
+      seed,
+      oracle: bug.oracle,
+    });
   });
 });
 
