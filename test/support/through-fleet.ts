@@ -22,6 +22,7 @@ const NOT_IN_A_FLEET = Object.entries({
   "a link signs in once": "the link has the node's own address",
   "groups are searched, sorted and paged": "the dashboard shows the groups of one server",
   "a group's details have its vector and its members": "the dashboard shows the members of one server",
+  "a watch of a string prefix": "a fleet watches only the prefixes of tuples",
   "HEAD /v1/export": "a fleet always has this route",
   "refuses an ack that memory cannot give": "a fleet is durable",
   "a first operation that is refused": "it expects a durable ack to be refused",

@@ -63,7 +63,7 @@ test(
   { tags: "deep" },
   async () => {
     const { call, increment, ws } = await start();
-    await increment("there");
+    for (const id of ["there", "there/1"]) await increment(id);
     const { paths } = (await call("GET", "/v1/openapi.json")).body as { paths: Record<string, object> };
     const open: string[] = [];
     for (const [path, methods] of Object.entries(paths)) {
@@ -88,8 +88,8 @@ test(
     ]);
     expect((await call("GET", "/v1/groups", { token })).body).toEqual({ groups: [], next: null });
     for (const id of ["there", "absent"]) {
-      for (const name of ["group", "prefix"])
-        expect(await call("GET", `/v1/watches?${name}=${id}`, { token })).toMatchObject({ status: 403 });
+      for (const query of [`group=${id}`, `prefix=${id}/`])
+        expect(await call("GET", `/v1/watches?${query}`, { token })).toMatchObject({ status: 403 });
       expect(await (await connect(`${ws}/v1/yjs/${id}`)).closed).toBe("4403 FORBIDDEN");
       const { socket, heard } = await connect(`${ws}/v1/watch`);
       socket.send(JSON.stringify({ watch: id }));
@@ -99,6 +99,13 @@ test(
     }
   },
 );
+
+test("a watch of a string prefix needs a right, whether a group has it or not", async () => {
+  const { call, increment } = await start();
+  await increment("there");
+  for (const id of ["there", "absent"])
+    expect(await call("GET", `/v1/watches?prefix=${id}`, { token })).toMatchObject({ status: 403 });
+});
 
 test("each level allows what it names, and no more", async () => {
   const { call, increment, levels } = await start();
