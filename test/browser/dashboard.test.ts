@@ -1,3 +1,4 @@
+// @module-tag deep
 /** The dashboard, and what pages of other origins can do to a node, in a real browser. */
 import { readFile } from "node:fs/promises";
 import { type Server, createServer } from "node:http";

@@ -1,3 +1,4 @@
+// @module-tag deep
 // Writes whose permission or validity follows from an earlier write in another group.
 import { checkRows, defineTable, openTable, transact, unchecked } from "coppice/collections";
 import { expect, it } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, it } from "vitest";
 import { type Case, casesUpTo } from "./cases.ts";
 import { FAULTS, type Fault } from "./faults.ts";

@@ -1,3 +1,4 @@
+// @module-tag deep
 // What becomes of the writes before and after a client's deletion of a group, if the server refuses that deletion.
 import { Readable } from "node:stream";
 import { createGroupStore, digestOf, exportGroups, gCounter, importGroups } from "coppice";

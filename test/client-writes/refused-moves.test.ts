@@ -1,3 +1,4 @@
+// @module-tag deep
 // Writes that follow a refused move, swap or undo before the client has heard of the refusal.
 import { createUndoManager } from "coppice";
 import { checkRows, openTable, transact } from "coppice/collections";

@@ -1,3 +1,4 @@
+// @module-tag deep
 // Single decisions that a client or a tab makes when its state is replaced.
 import { checkValue, createNode, createUndoManager, lwwMap, pnCounter } from "coppice";
 import { sharedTabs } from "coppice/tabs";

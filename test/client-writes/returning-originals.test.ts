@@ -1,3 +1,4 @@
+// @module-tag deep
 // A member that was cut off returns with the originals of writes that a client has rebased, and then removed.
 import {
   type AnyCrdtType,

@@ -1,3 +1,4 @@
+// @module-tag deep
 // What unsent and refused writes cost on a device, and when they keep it from signing out.
 import { createHash } from "node:crypto";
 import { checkEntries, checkStorage, createClient, eraseClient, lwwMap, memoryStorage } from "coppice";

@@ -1,3 +1,4 @@
+// @module-tag deep
 // A tab of release 0.2.0 beside a newer version of the application, which has dropped a type.
 import { createClient, gCounter } from "coppice";
 import { sharedTabs } from "coppice/tabs";

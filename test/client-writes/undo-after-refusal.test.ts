@@ -1,3 +1,4 @@
+// @module-tag deep
 // The undo steps that outlast a rebase.
 import { checkValue, createUndoManager, list, lwwMap, pnCounter, struct } from "coppice";
 import { openTable } from "coppice/collections";

@@ -1,3 +1,4 @@
+// @module-tag deep
 // Steps that `mergeMs` has joined from several writes, when a rebase drops a part of them.
 import { createUndoManager, lwwMap, checkValue } from "coppice";
 import { transact } from "coppice/collections";

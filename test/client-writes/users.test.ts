@@ -1,3 +1,4 @@
+// @module-tag deep
 // Whose writes a storage holds when guests, users and refused credentials take turns.
 import { checkRows } from "coppice/collections";
 import { expect, it } from "vitest";

@@ -12,7 +12,7 @@ async function post(daemon: Daemon, path: string, body: unknown): Promise<unknow
 }
 
 describe("settings", () => {
-  test("come from flag, environment, file and default, in this order", async () => {
+  test("come from flag, environment, file and default, in this order", { tags: "deep" }, async () => {
     const data = await temporaryDirectory();
     const file = join(data, "node.json");
     await writeFile(

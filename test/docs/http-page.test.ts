@@ -55,7 +55,7 @@ test("every request of docs/reference/http.md gets the answer that stands there"
   }
 });
 
-test("docs/reference/http.md names every route", async () => {
+test("docs/reference/http.md names every route", { tags: "deep" }, async () => {
   const daemon = await Daemon.start(await temporaryDirectory());
   const token = (await readFile(daemon.ready.tokenFile ?? "", "utf8")).trim();
   const headers = { authorization: `Bearer ${token}` };

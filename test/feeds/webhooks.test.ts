@@ -62,25 +62,31 @@ class Receiver {
   }
 }
 
-test("a prefix sends the values of maps with different declarations, and of other types", async () => {
-  const receiver = new Receiver();
-  const node = await start({ feeds: [changeFeed({ name: "hook", prefix: [], url: await receiver.listen(), secret })] });
-  await (await node.open("a", orMap(gCounter))).mutate((map) => map.at("n").increment());
-  await (await node.open("b", orMap(lwwRegister<string>()))).mutate((map) => map.at("t").set("x"));
-  await (await node.open("c", gCounter)).mutate((counter) => counter.increment(2));
-  const entries = (): Set<unknown> => new Set(receiver.changes.flatMap((change) => change.entries));
-  await expect.poll(entries, WAIT).toEqual(new Set([{ key: "n", value: 1 }, { key: "t", value: "x" }, { value: 2 }]));
-  const table = await openTable(
-    node,
-    defineTable({ name: "t", key: "id", schema: unchecked<{ id: string }>(), fields: { n: gCounter } }),
-  );
-  await table.put({ id: "r" });
-  await expect.poll(() => receiver.changes, WAIT).toHaveLength(4);
-  await table.change("r", ({ n }) => n.increment());
-  await expect
-    .poll(() => receiver.changes[4], WAIT)
-    .toMatchObject({ replaces: false, entries: [{ key: "r", value: { id: "r", n: 1 } }] });
-});
+test(
+  "a prefix sends the values of maps with different declarations, and of other types",
+  { tags: "deep" },
+  async () => {
+    const receiver = new Receiver();
+    const node = await start({
+      feeds: [changeFeed({ name: "hook", prefix: [], url: await receiver.listen(), secret })],
+    });
+    await (await node.open("a", orMap(gCounter))).mutate((map) => map.at("n").increment());
+    await (await node.open("b", orMap(lwwRegister<string>()))).mutate((map) => map.at("t").set("x"));
+    await (await node.open("c", gCounter)).mutate((counter) => counter.increment(2));
+    const entries = (): Set<unknown> => new Set(receiver.changes.flatMap((change) => change.entries));
+    await expect.poll(entries, WAIT).toEqual(new Set([{ key: "n", value: 1 }, { key: "t", value: "x" }, { value: 2 }]));
+    const table = await openTable(
+      node,
+      defineTable({ name: "t", key: "id", schema: unchecked<{ id: string }>(), fields: { n: gCounter } }),
+    );
+    await table.put({ id: "r" });
+    await expect.poll(() => receiver.changes, WAIT).toHaveLength(4);
+    await table.change("r", ({ n }) => n.increment());
+    await expect
+      .poll(() => receiver.changes[4], WAIT)
+      .toMatchObject({ replaces: false, entries: [{ key: "r", value: { id: "r", n: 1 } }] });
+  },
+);
 
 test("a large group arrives in bounded, signed pieces", { tags: "deep" }, async () => {
   const receiver = new Receiver();
@@ -110,19 +116,23 @@ test("a large group arrives in bounded, signed pieces", { tags: "deep" }, async 
     .toEqual([{ feed: "hook", prefix: ["cards"], position: expect.any(Number), changes: [] }]);
 });
 
-test("a piece that would remove later ones if it were applied late is not repeated at its position", async () => {
-  const receiver = new Receiver();
-  const options = { url: await receiver.listen(), secret, bodyBytesMax: 16_384, reserve: true } as const;
-  const node = await start({ feeds: [changeFeed({ name: "hook", table: cards, ...options })] });
-  const refused = new Set([1, 3]);
-  receiver.isRefused = () => refused.has(receiver.requests.length);
-  const table = await openTable(node, cards);
-  await Promise.all(Array.from({ length: 20 }, (_, id) => table.put(card("a", id, "x".repeat(1000)))));
-  await expectStatus(node, { delivered: 1 });
-  const first = receiver.requests[0]?.position ?? 0;
-  expect(receiver.requests.map(({ position = 0 }) => position > first)).toEqual([false, true, true, true]);
-  expect(receiver.changes.map(({ replaces }) => replaces)).toEqual([true, false]);
-});
+test(
+  "a piece that would remove later ones if it were applied late is not repeated at its position",
+  { tags: "deep" },
+  async () => {
+    const receiver = new Receiver();
+    const options = { url: await receiver.listen(), secret, bodyBytesMax: 16_384, reserve: true } as const;
+    const node = await start({ feeds: [changeFeed({ name: "hook", table: cards, ...options })] });
+    const refused = new Set([1, 3]);
+    receiver.isRefused = () => refused.has(receiver.requests.length);
+    const table = await openTable(node, cards);
+    await Promise.all(Array.from({ length: 20 }, (_, id) => table.put(card("a", id, "x".repeat(1000)))));
+    await expectStatus(node, { delivered: 1 });
+    const first = receiver.requests[0]?.position ?? 0;
+    expect(receiver.requests.map(({ position = 0 }) => position > first)).toEqual([false, true, true, true]);
+    expect(receiver.changes.map(({ replaces }) => replaces)).toEqual([true, false]);
+  },
+);
 
 test.each(["OK", '{"position":"7"}', `{"position":7000000${" ".repeat(2000)}}`])(
   "a receiver gets changes only once it answers a reservation, case %#",

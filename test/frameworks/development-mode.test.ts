@@ -14,7 +14,7 @@ for (const item of [1, 2]) doc.getArray("list").push([item]);
 console.log(JSON.stringify([doc.getMap("map"), doc.getArray("list")]));
 await node.close();`;
 
-test("a Yjs document takes values in development mode, in which Yjs freezes them", async () => {
+test("a Yjs document takes values in development mode, in which Yjs freezes them", { tags: "deep" }, async () => {
   const { stdout, stderr } = await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", PROGRAM], {
     cwd: import.meta.dirname,
     env: { ...process.env, NODE_ENV: "development" },

@@ -1,3 +1,4 @@
+// @module-tag deep
 // A member has the same guards with the modules that a bundler selects for browsers.
 import { execFile } from "node:child_process";
 import { join } from "node:path";

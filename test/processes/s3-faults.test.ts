@@ -1,3 +1,4 @@
+// @module-tag deep
 import { randomUUID } from "node:crypto";
 import { s3Storage } from "coppice/s3";
 import type { StorageBackend } from "coppice";

@@ -20,39 +20,45 @@ function canTrace(): boolean {
   }
 }
 
-it("64 writers that wait for stable storage share syncs: one a group commit, on a simulated disk", async () => {
-  const disk = new SimulatedDisk();
-  const counts = { write: 0, sync: 0 };
-  await using node = await createNode({
-    types: [gCounter],
-    storage: disk.backend(),
-    durability: "sync",
-    snapshotIntervalMs: false,
-  });
-  const counters = await Promise.all(Array.from({ length: WRITERS }, (_, index) => node.open(["c", index], gCounter)));
-  await Promise.all(counters.map((counter) => counter.mutate((c) => c.increment(1), { ack: "sync" })));
-  disk.faults.fail = (operation) => {
-    if (operation === "write" || operation === "sync") counts[operation]++;
-    return undefined;
-  };
-  const before = disk.history.length;
-  await Promise.all(
-    counters.map(async (counter) => {
-      for (let round = 0; round < ROUNDS; round++) await counter.mutate((c) => c.increment(1), { ack: "sync" });
-    }),
-  );
-  disk.faults.fail = undefined;
-  // Each write to the disk is a group commit, and each is synced, once.
-  expect(disk.history.slice(before).every(({ synced }) => synced)).toBe(true);
-  expect(counts.sync).toBe(counts.write);
-  expect(counts.write).toBe(disk.history.length - before);
-  expect(counts.sync).toBeGreaterThanOrEqual(ROUNDS);
-  expect(counts.sync).toBeLessThanOrEqual((WRITERS * ROUNDS) / 10);
-  // What was acknowledged is what a power cut leaves.
-  await using after = await createNode({ types: [gCounter], storage: disk.afterPowerCut().backend() });
-  const left = await Promise.all(counters.map(async ({ id }) => (await after.open(id, gCounter)).value()));
-  expect(left).toEqual(counters.map(() => ROUNDS + 1));
-});
+it(
+  "64 writers that wait for stable storage share syncs: one a group commit, on a simulated disk",
+  { tags: "deep" },
+  async () => {
+    const disk = new SimulatedDisk();
+    const counts = { write: 0, sync: 0 };
+    await using node = await createNode({
+      types: [gCounter],
+      storage: disk.backend(),
+      durability: "sync",
+      snapshotIntervalMs: false,
+    });
+    const counters = await Promise.all(
+      Array.from({ length: WRITERS }, (_, index) => node.open(["c", index], gCounter)),
+    );
+    await Promise.all(counters.map((counter) => counter.mutate((c) => c.increment(1), { ack: "sync" })));
+    disk.faults.fail = (operation) => {
+      if (operation === "write" || operation === "sync") counts[operation]++;
+      return undefined;
+    };
+    const before = disk.history.length;
+    await Promise.all(
+      counters.map(async (counter) => {
+        for (let round = 0; round < ROUNDS; round++) await counter.mutate((c) => c.increment(1), { ack: "sync" });
+      }),
+    );
+    disk.faults.fail = undefined;
+    // Each write to the disk is a group commit, and each is synced, once.
+    expect(disk.history.slice(before).every(({ synced }) => synced)).toBe(true);
+    expect(counts.sync).toBe(counts.write);
+    expect(counts.write).toBe(disk.history.length - before);
+    expect(counts.sync).toBeGreaterThanOrEqual(ROUNDS);
+    expect(counts.sync).toBeLessThanOrEqual((WRITERS * ROUNDS) / 10);
+    // What was acknowledged is what a power cut leaves.
+    await using after = await createNode({ types: [gCounter], storage: disk.afterPowerCut().backend() });
+    const left = await Promise.all(counters.map(async ({ id }) => (await after.open(id, gCounter)).value()));
+    expect(left).toEqual(counters.map(() => ROUNDS + 1));
+  },
+);
 
 /** The file that a sync of each engine is of. */
 const engines: [string, RegExp][] = [

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { fleetGroups } from "@coppice/storage/fleet";
 import { digestOf, exportGroups, gCounter, importGroups } from "coppice";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag deep
 // A restore of a table whose mistake has created partitions.
 import { createGroupStore, exportGroups, importGroups, restoreAt } from "coppice";
 import { defineTable, openTable, unchecked } from "coppice/collections";

@@ -1,3 +1,4 @@
+// @module-tag deep
 // A client sends a lost transaction again as a whole, or not at all.
 import { type GroupId, createClient, createMemoryNetwork, createNode, saveState } from "coppice";
 import { defineTable, openTable, transact, unchecked } from "coppice/collections";

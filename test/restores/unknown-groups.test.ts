@@ -1,3 +1,4 @@
+// @module-tag deep
 // The first restored group to reach a member is one that it did not have.
 import { type NodeOptions, exportGroups } from "coppice";
 import { defineTable, openTable, transact, unchecked } from "coppice/collections";

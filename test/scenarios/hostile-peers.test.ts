@@ -66,19 +66,23 @@ test("a state does not bring a group above its cap of actors", async () => {
   expect(story.group("n0")?.vector.size).toBe(1);
 });
 
-test("a steady flood ends its link with the reason, although the rate allows a part of it", async () => {
-  const { story, stranger } = await visited({ limits: { eventsPerSecondMax: 20 }, expects: ["MALFORMED_FRAME"] });
-  const flood = increments(story, stranger, 4000);
-  while (flood.length > 0 && stranger.timesDropped === 0) {
-    stranger.say(...flood.splice(0, 20));
-    await story.wait(50);
-  }
-  expect(stranger.timesDropped).toBe(1);
-  expect(story.world.noticed).toContain("MALFORMED_FRAME");
-  await stranger.leave();
-  await story.write("n1", { settleMs: 200 });
-  await story.conclude();
-});
+test(
+  "a steady flood ends its link with the reason, although the rate allows a part of it",
+  { tags: "deep" },
+  async () => {
+    const { story, stranger } = await visited({ limits: { eventsPerSecondMax: 20 }, expects: ["MALFORMED_FRAME"] });
+    const flood = increments(story, stranger, 4000);
+    while (flood.length > 0 && stranger.timesDropped === 0) {
+      stranger.say(...flood.splice(0, 20));
+      await story.wait(50);
+    }
+    expect(stranger.timesDropped).toBe(1);
+    expect(story.world.noticed).toContain("MALFORMED_FRAME");
+    await stranger.leave();
+    await story.write("n1", { settleMs: 200 });
+    await story.conclude();
+  },
+);
 
 test("a group in the last of all epochs is not deleted into one that every peer refuses", async () => {
   const { story, stranger } = await visited({});

@@ -32,18 +32,18 @@ function violations(from: number, count: number, hasChecks: boolean = false): un
     .filter((found) => "oracle" in found);
 }
 
-test("a seed names a whole access world", () => {
+test("a seed names a whole access world", { tags: "deep" }, () => {
   const [first, second]: [string[], string[]] = [[], []];
   for (const lines of [first, second]) new AccessWorld(1, (line) => lines.push(line)).run();
   expect(first.length).toBeGreaterThan(100);
   expect(second).toEqual(first);
 });
 
-test("the oracles of access hold on a few seeds", () => {
+test("the oracles of access hold on a few seeds", { tags: "deep" }, () => {
   expect(violations(1, 10)).toEqual([]);
 });
 
-test("the oracles hold with checks that refuse at random", () => {
+test("the oracles hold with checks that refuse at random", { tags: "deep" }, () => {
   expect(violations(1, 4, true)).toEqual([]);
 });
 

@@ -16,7 +16,9 @@ function expectRight(from: number, seeds: number): void {
   expect(all.reduce((sum, { collected }) => sum + collected, 0)).toBeGreaterThan(seeds);
 }
 
-test("automatic collection changes no value, on members and on clients of both versions", () => expectRight(1, 2));
+test("automatic collection changes no value, on members and on clients of both versions", { tags: "deep" }, () =>
+  expectRight(1, 2),
+);
 
 test("automatic collection changes no value in many runs", { tags: "deep" }, () => expectRight(firstSeed(), 50));
 

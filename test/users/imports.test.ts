@@ -61,24 +61,32 @@ function uint(value: number): number[] {
   return value < 128 ? [value] : [128 + (value % 128), ...uint(value >> 7)];
 }
 
-test.each(["link", "editor"] as const)("%s: the upload appears at once, and before the next edit", async (route) => {
-  const server = await start();
-  const [send, doc] = [await server[route](), book()];
-  send(Y.encodeStateAsUpdate(doc));
-  doc.once("update", send);
-  doc.getText("text").insert(0, "y");
-  await expect.poll(() => server.lengths).toEqual([LETTERS, LETTERS + 1]);
-  expect(server.counts.steps).toBeGreaterThan(40);
-  expect(server.counts.writes).toBe(1);
-});
+test.each(["link", "editor"] as const)(
+  "%s: the upload appears at once, and before the next edit",
+  { tags: "deep" },
+  async (route) => {
+    const server = await start();
+    const [send, doc] = [await server[route](), book()];
+    send(Y.encodeStateAsUpdate(doc));
+    doc.once("update", send);
+    doc.getText("text").insert(0, "y");
+    await expect.poll(() => server.lengths).toEqual([LETTERS, LETTERS + 1]);
+    expect(server.counts.steps).toBeGreaterThan(40);
+    expect(server.counts.writes).toBe(1);
+  },
+);
 
-test.each(["link", "editor"] as const)("%s: an edit of another user during the build is kept", async (route) => {
-  const server = await start((step) => {
-    if (step >= 10 && server.doc.getText("text").length === 0) server.doc.getText("text").insert(0, "y");
-  });
-  (await server[route]())(Y.encodeStateAsUpdate(book()));
-  await expect.poll(() => server.lengths).toEqual([1, LETTERS + 1]);
-});
+test.each(["link", "editor"] as const)(
+  "%s: an edit of another user during the build is kept",
+  { tags: "deep" },
+  async (route) => {
+    const server = await start((step) => {
+      if (step >= 10 && server.doc.getText("text").length === 0) server.doc.getText("text").insert(0, "y");
+    });
+    (await server[route]())(Y.encodeStateAsUpdate(book()));
+    await expect.poll(() => server.lengths).toEqual([1, LETTERS + 1]);
+  },
+);
 
 test("the upload of an editor that leaves at once is kept", async () => {
   const server = await start();

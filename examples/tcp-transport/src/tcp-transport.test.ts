@@ -1,3 +1,4 @@
+// @module-tag deep
 import { readFile } from "node:fs/promises";
 import { type Node, createNode, gCounter, memoryStorage } from "coppice";
 import { transportSuite } from "coppice/testing";

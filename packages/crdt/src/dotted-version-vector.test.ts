@@ -33,7 +33,7 @@ function randomClock(random: Random): DottedVersionVector {
 }
 
 describe("DottedVersionVector", () => {
-  it("compares as the sets of events that it stands for", () => {
+  it("compares as the sets of events that it stands for", { tags: "deep" }, () => {
     const random = new Random(7);
     const seen = new Map<CausalOrder, number>();
     for (let count = 0; count < 20_000; count++) {

@@ -96,7 +96,7 @@ const ordered = (entries: Iterable<[string, unknown]>): unknown => [...entries].
 const depth = Number(process.env["COPPICE_EXHAUSTIVE_DEPTH"] ?? 5);
 
 describe(`every history of two replicas and ${depth} steps`, () => {
-  it("of a counter in a map", () => {
+  it("of a counter in a map", { tags: "deep" }, () => {
     const { states } = explore(
       {
         type: orMap(gCounter) as never,
@@ -142,7 +142,7 @@ describe(`every history of two replicas and ${depth} steps`, () => {
     expect(states).toBeGreaterThan(100);
   });
 
-  it("of a remove-wins set", () => {
+  it("of a remove-wins set", { tags: "deep" }, () => {
     const operation =
       (added: boolean) =>
       (elements: { add(e: string): void; delete(e: string): void }): Note => {

@@ -17,7 +17,7 @@ function pairOf(size: number): Pair {
 
 const sorted = (entries: Iterable<unknown>): string => [...entries].map(String).sort().join();
 
-test("vectors that share entries behave like independent maps", () => {
+test("vectors that share entries behave like independent maps", { tags: "deep" }, () => {
   let seed = 1;
   const below = (limit: number): number => (seed = (seed * 48_271) % (2 ** 31 - 1)) % limit;
   const pairs = [pairOf(300), pairOf(300), pairOf(250)];

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, it } from "vitest";
 import { gCounter } from "./types/g-counter.ts";
 import { lwwMap } from "./types/lww-map.ts";

@@ -140,7 +140,7 @@ describe("values", () => {
     }).toThrow(CrdtError);
   });
 
-  it("reads random bytes or refuses them", () => {
+  it("reads random bytes or refuses them", { tags: "deep" }, () => {
     const random = new Random(7);
     let read = 0;
     for (let run = 0; run < 20_000; run++) {

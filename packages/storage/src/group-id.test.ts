@@ -39,7 +39,7 @@ function compareText(a: string, b: string): number {
 }
 
 describe("group keys", () => {
-  it("round-trip, are ASCII without spaces, and sort as the ids do", () => {
+  it("round-trip, are ASCII without spaces, and sort as the ids do", { tags: "deep" }, () => {
     fc.assert(
       fc.property(groupId, groupId, (a, b) => {
         const [left, right] = [encodeGroupId(a), encodeGroupId(b)];

@@ -103,7 +103,7 @@ async function checkRoundTrip(numRuns: number): Promise<void> {
   await fc.assert(property, { numRuns });
 }
 
-it("export, then import, is the identity for every option", () => checkRoundTrip(25));
+it("export, then import, is the identity for every option", { tags: "deep" }, () => checkRoundTrip(25));
 it("export, then import, is the identity for many tables", { tags: "deep" }, () => checkRoundTrip(600));
 
 it.each([

@@ -211,7 +211,7 @@ describe("an import", () => {
     expect([...table.rows()]).toEqual(ROWS);
   });
 
-  it("tells how far it is, and ends when it is aborted, with the source", async () => {
+  it("tells how far it is, and ends when it is aborted, with the source", { tags: "deep" }, async () => {
     using table = await openTable(node, products);
     table.deleteAll({});
     const aborting = new AbortController();

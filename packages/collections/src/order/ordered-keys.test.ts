@@ -53,7 +53,7 @@ test("what comes or is read while the rest is put in its place is there, too", a
   expect(entries(read)).toEqual(entries(other));
 });
 
-test("scans and searches agree with a sorted array, and a scan does not see later changes", () => {
+test("scans and searches agree with a sorted array, and a scan does not see later changes", { tags: "deep" }, () => {
   const random = new Random(11);
   const [keys, model] = [new OrderedKeys(), new Map<string, string>()];
   const anyText = (): string => String(random.below(3000)).padStart(4, "0");

@@ -46,7 +46,7 @@ describe.for(["owner", "guest"])("calls on a map that are not awaited, as the %s
     expect(await Promise.all([map.update("a", async () => 5), add(), map.get("a")])).toEqual([5, 6, 6]);
   });
 
-  it("have the results of the same calls in sequence", async () => {
+  it("have the results of the same calls in sequence", { tags: "deep" }, async () => {
     const { map } = await start();
     const plain = new Map<string, number>();
     const add = (value: unknown): number => Number(value ?? 0) + 1;

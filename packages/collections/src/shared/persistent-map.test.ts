@@ -87,20 +87,24 @@ describe("a persistent map", () => {
 describe("several that have one directory open", () => {
   // A path that is too long for a socket has it elsewhere.
   for (const path of [folder(), join(folder(), "x".repeat(100))]) {
-    it(`share it, and go on when the first closes: path of ${path.length > 100 ? "any" : "usual"} length`, async () => {
-      const first = await openMap(path);
-      const others = [await openMap(path), await openMap(path)];
-      const maps = [first, ...others];
-      const add = (map: PersistentMap): Promise<unknown> => map.update("runs", (runs) => Number(runs ?? 0) + 1);
-      await Promise.all(maps.flatMap((map) => Array.from({ length: 30 }, () => add(map))));
-      expect(await others[0]?.get("runs")).toBe(90);
-      expect(await codeOf(others[0]?.set("a", (() => 1) as never) ?? Promise.resolve())).toBe("TypeError");
-      const going = others.flatMap((map) => Array.from({ length: 30 }, () => add(map)));
-      await first.close();
-      await Promise.all(going);
-      expect(await others[1]?.get("runs")).toBe(150);
-      for (const map of others) await map.close();
-    });
+    it(
+      `share it, and go on when the first closes: path of ${path.length > 100 ? "any" : "usual"} length`,
+      { tags: "deep" },
+      async () => {
+        const first = await openMap(path);
+        const others = [await openMap(path), await openMap(path)];
+        const maps = [first, ...others];
+        const add = (map: PersistentMap): Promise<unknown> => map.update("runs", (runs) => Number(runs ?? 0) + 1);
+        await Promise.all(maps.flatMap((map) => Array.from({ length: 30 }, () => add(map))));
+        expect(await others[0]?.get("runs")).toBe(90);
+        expect(await codeOf(others[0]?.set("a", (() => 1) as never) ?? Promise.resolve())).toBe("TypeError");
+        const going = others.flatMap((map) => Array.from({ length: 30 }, () => add(map)));
+        await first.close();
+        await Promise.all(going);
+        expect(await others[1]?.get("runs")).toBe(150);
+        for (const map of others) await map.close();
+      },
+    );
   }
 });
 

@@ -155,7 +155,7 @@ describe("maps", () => {
     expect(await again.size()).toBe(2);
   });
 
-  it("carry out calls on a key in their order, while they are loading", async () => {
+  it("carry out calls on a key in their order, while they are loading", { tags: "deep" }, async () => {
     await using map = await openMap(await start());
     const calls: Promise<unknown>[] = [];
     const seen: Promise<unknown>[] = [];

@@ -67,14 +67,18 @@ test("keys and values that only look like positions come back, too", () => {
   }
 });
 
-test("appended elements take little more than their values, and are read without the declaration", () => {
-  const replica = first(createReplicas(list(), 1));
-  replica.mutate((items) => items.push(...Array.from({ length: 5000 }, (_, index) => String(1e7 + index))));
-  const body = replica.type.encode(replica.state);
-  expect(body.length).toBeLessThan(5000 * 8 + 300);
-  const dynamic = builtinTypes.find(({ name }) => name === "list") as AnyCrdtType;
-  expect(dynamic.value(dynamic.decode(body))).toEqual(replica.value());
-});
+test(
+  "appended elements take little more than their values, and are read without the declaration",
+  { tags: "deep" },
+  () => {
+    const replica = first(createReplicas(list(), 1));
+    replica.mutate((items) => items.push(...Array.from({ length: 5000 }, (_, index) => String(1e7 + index))));
+    const body = replica.type.encode(replica.state);
+    expect(body.length).toBeLessThan(5000 * 8 + 300);
+    const dynamic = builtinTypes.find(({ name }) => name === "list") as AnyCrdtType;
+    expect(dynamic.value(dynamic.decode(body))).toEqual(replica.value());
+  },
+);
 
 test("a list within a map stays in version 1, which released nodes decode", () => {
   const replica = first(createReplicas(struct({ items: list() }), 1));

@@ -91,7 +91,7 @@ describe("Automerge documents", () => {
     expect(b?.value()).toEqual({ "key a": 1, "key b": 2 });
   });
 
-  it("read as documents that Automerge merges by itself", () => {
+  it("read as documents that Automerge merges by itself", { tags: "deep" }, () => {
     for (let seed = 1; seed <= 20; seed++) {
       const replicas = randomHistory({ type, operations }, new Seeded(seed), 30);
       syncAll(replicas);

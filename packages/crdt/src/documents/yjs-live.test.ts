@@ -90,48 +90,52 @@ describe("updates out of order", () => {
   });
 });
 
-it("takes what a provider brings in any order, more than once and across restarts, among edits of its own", () => {
-  const edit = (doc: Y.Doc, random: Random): void => {
-    const text = doc.getText("text");
-    const start = random.below(text.length + 1);
-    const dice = random.float();
-    if (dice < 0.2) doc.getMap("map").set(random.pick(["a", "b"]), new Y.Map([["n", random.below(9)]]));
-    else if (dice < 0.4) text.delete(start, random.below(text.length - start + 1));
-    else if (dice < 0.55) text.format(0, text.length, { bold: random.pick([true, null]) });
-    else text.insert(start, random.pick(["x", "yz", "\u{1f440}"]));
-  };
-  for (let seed = 1; seed <= 25; seed++) {
-    const random = new Random(seed);
-    const replicas = pair();
-    const updates = updatesOf(
-      ...Array.from(
-        { length: 12 },
-        () =>
-          (doc: Y.Doc): void =>
-            edit(doc, random),
-      ),
-    );
-    for (let step = 0; step < 40; step++) {
-      const replica = random.pick(replicas);
+it(
+  "takes what a provider brings in any order, more than once and across restarts, among edits of its own",
+  { tags: "deep" },
+  () => {
+    const edit = (doc: Y.Doc, random: Random): void => {
+      const text = doc.getText("text");
+      const start = random.below(text.length + 1);
       const dice = random.float();
-      if (dice < 0.5) Y.applyUpdate(replica.state.doc, random.pick(updates), "provider");
-      else if (dice < 0.7) replica.mutate(({ doc }) => edit(doc, random));
-      else if (dice < 0.8) replica.reload();
-      else if (dice < 0.9) syncAll(replicas);
-      else edit(replica.state.doc, random);
-      replica.settle();
+      if (dice < 0.2) doc.getMap("map").set(random.pick(["a", "b"]), new Y.Map([["n", random.below(9)]]));
+      else if (dice < 0.4) text.delete(start, random.below(text.length - start + 1));
+      else if (dice < 0.55) text.format(0, text.length, { bold: random.pick([true, null]) });
+      else text.insert(start, random.pick(["x", "yz", "\u{1f440}"]));
+    };
+    for (let seed = 1; seed <= 25; seed++) {
+      const random = new Random(seed);
+      const replicas = pair();
+      const updates = updatesOf(
+        ...Array.from(
+          { length: 12 },
+          () =>
+            (doc: Y.Doc): void =>
+              edit(doc, random),
+        ),
+      );
+      for (let step = 0; step < 40; step++) {
+        const replica = random.pick(replicas);
+        const dice = random.float();
+        if (dice < 0.5) Y.applyUpdate(replica.state.doc, random.pick(updates), "provider");
+        else if (dice < 0.7) replica.mutate(({ doc }) => edit(doc, random));
+        else if (dice < 0.8) replica.reload();
+        else if (dice < 0.9) syncAll(replicas);
+        else edit(replica.state.doc, random);
+        replica.settle();
+      }
+      for (const update of updates) Y.applyUpdate(replicas[0].state.doc, update, "provider");
+      replicas[0].settle();
+      syncAll(replicas);
+      assertConvergent(replicas);
+      const [late] = pair();
+      late.joinFrom(replicas[1]);
+      expect(late.canonical()).toBe(replicas[0].canonical());
+      expect(late.value()).toEqual(replicas[0].value());
+      expect(hasWaiting(replicas[0].state.doc)).toBe(false);
     }
-    for (const update of updates) Y.applyUpdate(replicas[0].state.doc, update, "provider");
-    replicas[0].settle();
-    syncAll(replicas);
-    assertConvergent(replicas);
-    const [late] = pair();
-    late.joinFrom(replicas[1]);
-    expect(late.canonical()).toBe(replicas[0].canonical());
-    expect(late.value()).toEqual(replicas[0].value());
-    expect(hasWaiting(replicas[0].state.doc)).toBe(false);
-  }
-});
+  },
+);
 
 describe("listeners that throw", () => {
   const events = [

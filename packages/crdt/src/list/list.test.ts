@@ -79,7 +79,7 @@ crdtSuite({
 });
 
 describe("list", () => {
-  it("keeps every order that a writer saw", () => {
+  it("keeps every order that a writer saw", { tags: "deep" }, () => {
     for (let seed = 1; seed <= 30; seed++) {
       const replicas = randomHistory({ type: names, operations }, new Random(seed), 60);
       syncAll(replicas);

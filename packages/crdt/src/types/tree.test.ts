@@ -228,7 +228,7 @@ describe("plain data", () => {
     expect(b.type.view(b.state).has("new")).toBe(false);
   });
 
-  it("nests deeper than the stack", () => {
+  it("nests deeper than the stack", { tags: "deep" }, () => {
     const [a] = createReplicas(tree<number>(), 1);
     a?.mutate((nodes) => {
       for (let level = 0; level < 20_000; level++)

@@ -203,7 +203,7 @@ test("a server without the code of a checked type refuses the deletion of its gr
   expect(server.group(["m"])?.events).toBe(1);
 });
 
-test("the refusal of a write is not taken for that of a later deletion", async () => {
+test("the refusal of a write is not taken for that of a later deletion", { tags: "deep" }, async () => {
   await using app = new Application();
   const check = checkValue(["n"], pnCounter, ({ after = 0 }) => {
     if (after < 5) return undefined;

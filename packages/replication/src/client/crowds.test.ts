@@ -1,3 +1,4 @@
+// @module-tag deep
 import { lwwMap } from "@coppice/crdt";
 import { afterEach, expect, test, vi } from "vitest";
 import { servicesOf } from "../member/node.ts";

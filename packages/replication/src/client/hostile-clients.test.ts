@@ -212,7 +212,7 @@ describe("floods", () => {
   const start = Date.now();
   const frozen = { now: () => start };
 
-  test("of a million credentials end the link long before", async () => {
+  test("of a million credentials end the link long before", { tags: "deep" }, async () => {
     await using siege = new Siege();
     let identified = 0;
     const access = { identify: () => (identified++, { id: "mal" }) };

@@ -9,7 +9,7 @@ const NO_RETRIES = { heartbeatMs: 3_600_000, syncIntervalMs: 3_600_000 };
 test.each<[string, Partial<Limits>, number]>([
   ["writes", { clientEventsPerSecondMax: 200 }, 1],
   ["new groups", { clientNewGroupsPerMinuteMax: 299 }, 300],
-])("%s above the rate arrive without being sent again", async (_, limits, groups) => {
+])("%s above the rate arrive without being sent again", { tags: "deep" }, async (_, limits, groups) => {
   await using app = new Application();
   const type = lwwMap();
   app.users.set("ann", { id: "ann", rules: { write: [[]] } });

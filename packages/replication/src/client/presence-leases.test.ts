@@ -41,19 +41,23 @@ async function meet(options: NodeOptions = {}) {
   return { app, server, member, ann, bob, framesToBob, [Symbol.asyncDispose]: () => app[Symbol.asyncDispose]() };
 }
 
-test("idle editors cost only heartbeats, and stay visible even if their timers stand still", async () => {
-  await using room = await meet();
-  const [changed, heard] = [vi.fn<() => void>(), vi.fn<() => void>()];
-  for (const { replica } of [room.bob, room.member]) replica.presence.subscribe(changed);
-  room.bob.replica.onBroadcast(heard);
-  hiddenPresence(room.ann.replica).routinely(() => room.ann.replica.broadcast(Uint8Array.of(1)));
-  driverOf(room.ann.node).stopClock();
-  await pass(90);
-  expect([room.framesToBob(), changed.mock.calls.length, heard.mock.calls.length]).toEqual([6, 0, 1]);
-  for (const { sees } of [room.bob, room.member]) expect(sees()).toEqual(["ann", "bob", "member"]);
-});
+test(
+  "idle editors cost only heartbeats, and stay visible even if their timers stand still",
+  { tags: "deep" },
+  async () => {
+    await using room = await meet();
+    const [changed, heard] = [vi.fn<() => void>(), vi.fn<() => void>()];
+    for (const { replica } of [room.bob, room.member]) replica.presence.subscribe(changed);
+    room.bob.replica.onBroadcast(heard);
+    hiddenPresence(room.ann.replica).routinely(() => room.ann.replica.broadcast(Uint8Array.of(1)));
+    driverOf(room.ann.node).stopClock();
+    await pass(90);
+    expect([room.framesToBob(), changed.mock.calls.length, heard.mock.calls.length]).toEqual([6, 0, 1]);
+    for (const { sees } of [room.bob, room.member]) expect(sees()).toEqual(["ann", "bob", "member"]);
+  },
+);
 
-test("a busy crowd gets all states only once in 15 seconds", async () => {
+test("a busy crowd gets all states only once in 15 seconds", { tags: "deep" }, async () => {
   await using room = await meet();
   for (let user = 0; user < 50; user++) room.member.replica.presence.set("x".repeat(1000), { user: `${user}` });
   await pass(1);
@@ -110,17 +114,21 @@ test("a state above the rate limit is sent again", async () => {
   expect(room.bob.sees()[0]?.slice(0, 3)).toBe("199");
 });
 
-test("a wave of visitors leaves room for those who stay, and the limit raises one notice", async () => {
-  await using room = await meet();
-  const { presence } = room.member.replica;
-  for (let user = 0; user < 5000; user++) {
-    presence.set(1, { user: `visitor ${user}` });
-    presence.clear({ user: `visitor ${user}` });
-  }
-  for (let user = 0; user < 50; user++) presence.set(1, { user: `${user}` });
-  await pass(2);
-  expect([room.bob.sees().length, room.app.codes()]).toEqual([53, []]);
-  for (let user = 0; user < 600; user++) presence.set(1, { user: `visitor ${user}` });
-  await pass(6);
-  expect([room.bob.sees().length, room.app.codes()]).toEqual([512, ["LIMIT_EXCEEDED"]]);
-});
+test(
+  "a wave of visitors leaves room for those who stay, and the limit raises one notice",
+  { tags: "deep" },
+  async () => {
+    await using room = await meet();
+    const { presence } = room.member.replica;
+    for (let user = 0; user < 5000; user++) {
+      presence.set(1, { user: `visitor ${user}` });
+      presence.clear({ user: `visitor ${user}` });
+    }
+    for (let user = 0; user < 50; user++) presence.set(1, { user: `${user}` });
+    await pass(2);
+    expect([room.bob.sees().length, room.app.codes()]).toEqual([53, []]);
+    for (let user = 0; user < 600; user++) presence.set(1, { user: `visitor ${user}` });
+    await pass(6);
+    expect([room.bob.sees().length, room.app.codes()]).toEqual([512, ["LIMIT_EXCEEDED"]]);
+  },
+);

@@ -38,7 +38,7 @@ async function setUp(app: Application, way: string, credential?: () => string) {
 }
 
 describe.for(["between members", "to a client", "from a client"])("a large write %s", (way) => {
-  test("crosses the line once although the link breaks", async () => {
+  test("crosses the line once although the link breaks", { tags: "deep" }, async () => {
     await using app = new Application();
     const { line, ann, dial, photos } = await setUp(app, way);
     line.cutAfter = 0.4 * BYTES;

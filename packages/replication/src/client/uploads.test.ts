@@ -32,14 +32,18 @@ async function setUp(app: Application, ids: readonly string[], options: NodeOpti
   return { line, server, client, hasAll, dial, tryOnce };
 }
 
-test.for([[["a"]], [["a", "b"]]])("the uploads of %j continue on each new link", async ([ids = []]) => {
-  await using app = new Application();
-  const { line, server, hasAll, tryOnce } = await setUp(app, ids);
-  for (let links = 0; links < 5 * ids.length && !hasAll(); links++) await tryOnce();
-  await expect.poll(hasAll, POLL).toBe(true);
-  for (const id of ids) expect((await server.open([id], notes)).value()).toEqual({ large: id.repeat(BYTES) });
-  expect(line.cuts).toBeGreaterThanOrEqual(3);
-});
+test.for([[["a"]], [["a", "b"]]])(
+  "the uploads of %j continue on each new link",
+  { tags: "deep" },
+  async ([ids = []]) => {
+    await using app = new Application();
+    const { line, server, hasAll, tryOnce } = await setUp(app, ids);
+    for (let links = 0; links < 5 * ids.length && !hasAll(); links++) await tryOnce();
+    await expect.poll(hasAll, POLL).toBe(true);
+    for (const id of ids) expect((await server.open([id], notes)).value()).toEqual({ large: id.repeat(BYTES) });
+    expect(line.cuts).toBeGreaterThanOrEqual(3);
+  },
+);
 
 test("an upload restarts if its part exceeds resumeBytesMax", async () => {
   await using app = new Application();

@@ -182,7 +182,7 @@ test("statements that are too large are divided, and a failure of all statements
   expect(await incrementAll(await openAll(a))).toEqual(NAMES.map(() => "counts"));
 });
 
-test("appends and reads are bounded by bytes", async () => {
+test("appends and reads are bounded by bytes", { tags: "deep" }, async () => {
   await using lab = new FleetLab();
   const sizes: number[] = [];
   const a = await serverWith(lab, { append: ({ length }) => (sizes.push(length), false) });

@@ -114,19 +114,23 @@ test.each([
   expect(admission.admitted.size).toBe(0);
 });
 
-test("unknown peers are refused while there is no open invite, and beyond a few at a time", async () => {
-  const admission = new OneInvite();
-  const host = await lab.start({ allow: [], admission });
-  admission.isClosed = true;
-  const shut = await lab.intruder();
-  const before = await shut.node.dial(multiaddr(host.address), { force: true }).catch(() => undefined);
-  await expect.poll(() => before?.status ?? "closed").not.toBe("open");
-  admission.isClosed = false;
-  const intruders = await Promise.all(Array.from({ length: 20 }, () => lab.intruder()));
-  await Promise.all(
-    intruders.map(({ node }) => node.dial(multiaddr(host.address), { force: true }).catch(() => undefined)),
-  );
-  await expect
-    .poll(() => intruders.filter(({ node }) => node.getConnections().length > 0).length)
-    .toBeLessThanOrEqual(16);
-});
+test(
+  "unknown peers are refused while there is no open invite, and beyond a few at a time",
+  { tags: "deep" },
+  async () => {
+    const admission = new OneInvite();
+    const host = await lab.start({ allow: [], admission });
+    admission.isClosed = true;
+    const shut = await lab.intruder();
+    const before = await shut.node.dial(multiaddr(host.address), { force: true }).catch(() => undefined);
+    await expect.poll(() => before?.status ?? "closed").not.toBe("open");
+    admission.isClosed = false;
+    const intruders = await Promise.all(Array.from({ length: 20 }, () => lab.intruder()));
+    await Promise.all(
+      intruders.map(({ node }) => node.dial(multiaddr(host.address), { force: true }).catch(() => undefined)),
+    );
+    await expect
+      .poll(() => intruders.filter(({ node }) => node.getConnections().length > 0).length)
+      .toBeLessThanOrEqual(16);
+  },
+);

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { afterEach, describe, expect, it } from "vitest";
 import { FRAME_BYTES_MAX } from "../transport.ts";
 import { Lab, noticed, pause, type IntruderStream } from "./lab.test-support.ts";

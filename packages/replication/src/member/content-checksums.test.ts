@@ -23,7 +23,7 @@ async function fill(node: Node, domain: string): Promise<void> {
   for (const [index, replica] of replicas.entries()) replica.mutate((counter) => counter.increment(index + 1));
 }
 
-it("finds groups equal that are in memory here and stored there, and loads none", async () => {
+it("finds groups equal that are in memory here and stored there, and loads none", { tags: "deep" }, async () => {
   await using grove = new Grove();
   const storage = new SimulatedDisk().backend();
   const a = await grove.start("a");

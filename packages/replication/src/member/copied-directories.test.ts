@@ -151,55 +151,63 @@ test(
   },
 );
 
-test("a cluster keeps the rows that a client may continue on a copy that no member knows", async () => {
-  await using app = new Application();
-  app.users.set("ann", { id: "ann", rules: { write: [[]] } });
-  const storage = newStorage();
-  const a = await app.start("a", [], OPTIONS);
-  const first = await app.server({ ...OPTIONS, storage }, "b", ["a"]);
-  const ann = await app.client("ann", OPTIONS, ["b"]);
-  const own = await ann.open(ID, TRIES);
-  await count(ann, "ann");
-  await app.converged();
-  await ann.disconnect("b-clients");
-  await first.snapshot();
-  const copy = await copyOf(storage);
-  await deleteWithOwn(a, "ann");
-  await expect.poll(() => collected(a), SOON).toBe(1000);
-  await app.stop("b");
+test(
+  "a cluster keeps the rows that a client may continue on a copy that no member knows",
+  { tags: "deep" },
+  async () => {
+    await using app = new Application();
+    app.users.set("ann", { id: "ann", rules: { write: [[]] } });
+    const storage = newStorage();
+    const a = await app.start("a", [], OPTIONS);
+    const first = await app.server({ ...OPTIONS, storage }, "b", ["a"]);
+    const ann = await app.client("ann", OPTIONS, ["b"]);
+    const own = await ann.open(ID, TRIES);
+    await count(ann, "ann");
+    await app.converged();
+    await ann.disconnect("b-clients");
+    await first.snapshot();
+    const copy = await copyOf(storage);
+    await deleteWithOwn(a, "ann");
+    await expect.poll(() => collected(a), SOON).toBe(1000);
+    await app.stop("b");
 
-  const b = await app.server({ ...OPTIONS, storage: copy }, "b");
-  await ann.connect("memory:/b-clients");
-  await own.mutate((map) => map.at("ann-1").increment(1), ACK);
-  await b.connect("memory:/a");
-  await expectOnly([a, b, ann], { "ann-1": 1 });
-  expect(await a.collect(ID, { force: true })).toMatchObject({ collected: 999 });
-});
+    const b = await app.server({ ...OPTIONS, storage: copy }, "b");
+    await ann.connect("memory:/b-clients");
+    await own.mutate((map) => map.at("ann-1").increment(1), ACK);
+    await b.connect("memory:/a");
+    await expectOnly([a, b, ann], { "ann-1": 1 });
+    expect(await a.collect(ID, { force: true })).toMatchObject({ collected: 999 });
+  },
+);
 
-test("a sole member keeps the rows of clients, since it may gain a peer and return to an older copy", async () => {
-  await using app = new Application();
-  app.users.set("ann", { id: "ann", rules: { write: [[]] } });
-  const storage = newStorage();
-  const first = await app.server({ ...OPTIONS, storage }, "a");
-  const ann = await app.client("ann", OPTIONS, ["a"]);
-  const own = await ann.open(ID, TRIES);
-  await count(ann, "ann");
-  await ann.disconnect("a-clients");
-  await first.snapshot();
-  const copy = await copyOf(storage);
-  await deleteWithOwn(first, "ann");
-  await expect.poll(() => collected(first), SOON).toBeGreaterThan(0);
-  const b = await app.start("b", ["a"], OPTIONS);
-  await count(first, "own");
-  await deleteWithOwn(b, "own");
-  await b.disconnect("a");
-  await app.stop("a");
+test(
+  "a sole member keeps the rows of clients, since it may gain a peer and return to an older copy",
+  { tags: "deep" },
+  async () => {
+    await using app = new Application();
+    app.users.set("ann", { id: "ann", rules: { write: [[]] } });
+    const storage = newStorage();
+    const first = await app.server({ ...OPTIONS, storage }, "a");
+    const ann = await app.client("ann", OPTIONS, ["a"]);
+    const own = await ann.open(ID, TRIES);
+    await count(ann, "ann");
+    await ann.disconnect("a-clients");
+    await first.snapshot();
+    const copy = await copyOf(storage);
+    await deleteWithOwn(first, "ann");
+    await expect.poll(() => collected(first), SOON).toBeGreaterThan(0);
+    const b = await app.start("b", ["a"], OPTIONS);
+    await count(first, "own");
+    await deleteWithOwn(b, "own");
+    await b.disconnect("a");
+    await app.stop("a");
 
-  const a = await app.server({ ...OPTIONS, storage: copy }, "a");
-  await ann.connect("memory:/a-clients");
-  await own.mutate((map) => map.at("ann-1").increment(1), ACK);
-  // The increment is no longer among the recent events.
-  await deleteWithOwn(a, "own");
-  await b.connect("memory:/a");
-  await expectOnly([a, b, ann], { "ann-1": 1 });
-});
+    const a = await app.server({ ...OPTIONS, storage: copy }, "a");
+    await ann.connect("memory:/a-clients");
+    await own.mutate((map) => map.at("ann-1").increment(1), ACK);
+    // The increment is no longer among the recent events.
+    await deleteWithOwn(a, "own");
+    await b.connect("memory:/a");
+    await expectOnly([a, b, ann], { "ann-1": 1 });
+  },
+);

@@ -87,7 +87,7 @@ test.each([{}, { replicate: "opened" }] as const)(
   },
 );
 
-test("without a peer, a job that wrote fails to close, and one that only read does not", async () => {
+test("without a peer, a job that wrote fails to close, and one that only read does not", { tags: "deep" }, async () => {
   await using grove = new Grove();
   const [a, reader] = [await grove.start("a", [], OPTIONS), await grove.start("reader", ["a"], JOB)];
   await add(a);

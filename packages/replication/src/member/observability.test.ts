@@ -132,27 +132,31 @@ describe("lag", () => {
     expect(node.group("c")?.lagEvents).toBe(0);
   });
 
-  it("that does not shrink is an alarm, naming group, peer and what is missing, which ends by itself", async () => {
-    await using grove = new Grove();
-    const limits = { actorsPerGroupMax: 1 };
-    const hub = await grove.start("hub", [], { limits, syncIntervalMs: 50 });
-    const onHub = await hub.open("m", notes);
-    onHub.mutate((m) => m.set("hub", "here"));
-    const a = await grove.start("a", ["hub"], { syncIntervalMs: 50 });
-    const onA = await a.open("m", notes);
-    await grove.converged();
-    onA.mutate((m) => m.set("a", "here"));
-    await expect.poll(() => codes(grove).filter((code) => code === "STUCK").length).toBe(2);
-    const stuck = grove.notices.filter(({ code }) => code === "STUCK");
-    expect(stuck.map(({ group }) => group)).toEqual(["m", "m"]);
-    expect(new Set(stuck.map(({ peer }) => peer))).toEqual(new Set(["a", "hub"]));
-    expect(stuck.map(({ message }) => message).join()).toMatch(/missing here: event 1 of [0-9a-f]{32}/);
-    expect(hub.group("m")).toMatchObject({ isStuck: true, lagEvents: 1 });
-    expect(hub.peers()).toMatchObject([{ stuckGroups: 1, lagEvents: 1 }]);
-    await a.delete("m");
-    await expect.poll(() => codes(grove)).toContain("UNSTUCK");
-    expect(hub.peers()).toMatchObject([{ stuckGroups: 0, lagEvents: 0 }]);
-  });
+  it(
+    "that does not shrink is an alarm, naming group, peer and what is missing, which ends by itself",
+    { tags: "deep" },
+    async () => {
+      await using grove = new Grove();
+      const limits = { actorsPerGroupMax: 1 };
+      const hub = await grove.start("hub", [], { limits, syncIntervalMs: 50 });
+      const onHub = await hub.open("m", notes);
+      onHub.mutate((m) => m.set("hub", "here"));
+      const a = await grove.start("a", ["hub"], { syncIntervalMs: 50 });
+      const onA = await a.open("m", notes);
+      await grove.converged();
+      onA.mutate((m) => m.set("a", "here"));
+      await expect.poll(() => codes(grove).filter((code) => code === "STUCK").length).toBe(2);
+      const stuck = grove.notices.filter(({ code }) => code === "STUCK");
+      expect(stuck.map(({ group }) => group)).toEqual(["m", "m"]);
+      expect(new Set(stuck.map(({ peer }) => peer))).toEqual(new Set(["a", "hub"]));
+      expect(stuck.map(({ message }) => message).join()).toMatch(/missing here: event 1 of [0-9a-f]{32}/);
+      expect(hub.group("m")).toMatchObject({ isStuck: true, lagEvents: 1 });
+      expect(hub.peers()).toMatchObject([{ stuckGroups: 1, lagEvents: 1 }]);
+      await a.delete("m");
+      await expect.poll(() => codes(grove)).toContain("UNSTUCK");
+      expect(hub.peers()).toMatchObject([{ stuckGroups: 0, lagEvents: 0 }]);
+    },
+  );
 });
 
 describe("events that wait", () => {

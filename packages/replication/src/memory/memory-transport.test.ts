@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, it } from "vitest";
 import { createMemoryNetwork, type MemoryNetwork } from "./memory-transport.ts";
 import { linked, TestPeer } from "../testing/test-peer.ts";

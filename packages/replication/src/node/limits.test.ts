@@ -6,7 +6,7 @@ import { Grove, altered, notes } from "./nodes.test-support.ts";
 import { afterDelivery } from "./stopped-clock.test-support.ts";
 
 describe("limits", () => {
-  it("slow a peer down that sends too fast, and lose nothing", async () => {
+  it("slow a peer down that sends too fast, and lose nothing", { tags: "deep" }, async () => {
     await using grove = new Grove();
     const a = await grove.start("a");
     const b = await grove.start("b", ["a"], { limits: { eventsPerSecondMax: 200 } });

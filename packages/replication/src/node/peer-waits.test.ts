@@ -26,7 +26,7 @@ function countBelow(node: Node, domain: string): number {
 }
 
 describe("with the node's clock stopped", () => {
-  it("synced ends when a peer arrives, and starts no timer", async () => {
+  it("synced ends when a peer arrives, and starts no timer", { tags: "deep" }, async () => {
     await using grove = new Grove();
     const a = await grove.start("a", [], SLOW);
     const b = await grove.start("b", [], SLOW);
@@ -84,7 +84,7 @@ describe("the groups below an id are known", () => {
     { here: 0, there: 300 },
     { here: 300, there: 2 },
     { here: 300, there: 300 },
-  ])("to a member with $here of its own, from a peer with $there", async ({ here, there }) => {
+  ])("to a member with $here of its own, from a peer with $there", { tags: "deep" }, async ({ here, there }) => {
     await using grove = new Grove();
     const [a, b] = [await grove.start("a", [], SLOW), await grove.start("b", [], SLOW)];
     await fill(a, "rows", 0, here);

@@ -60,7 +60,7 @@ test("snapshots that are due together go into commits of little more than a mega
   expect(sizes.length).toBeLessThanOrEqual(12);
 });
 
-test("a large group is not written anew for a small change", async () => {
+test("a large group is not written anew for a small change", { tags: "deep" }, async () => {
   const node = await createNode({ storage: levelStorage(await directory()), snapshotIntervalMs: 20 });
   onTestFinished(() => node.close());
   const [large, small] = [await node.open("large", lwwMap<string>()), await node.open("small", gCounter)];

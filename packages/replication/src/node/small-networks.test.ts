@@ -93,19 +93,23 @@ it(
   },
 );
 
-it("presence and broadcasts of a group without events pass through members, within a bound", async () => {
-  await using grove = new Grove();
-  const alone = { peerExchange: false, now: () => Date.UTC(2026, 0) };
-  const [hub] = [await grove.start("hub", [], alone), await grove.start("next", ["hub"], alone)];
-  const [ann, bob] = [await grove.start("ann", ["hub"], alone), await grove.start("bob", ["next"], alone)];
-  const [here, there] = [await ann.open("lobby", notes), await bob.open("lobby", notes)];
-  const heard: (number | undefined)[] = [];
-  there.onBroadcast(([first]) => heard.push(first));
-  await expect.poll(() => (here.presence.set("here"), there.presence.states().get("ann"))).toBe("here");
-  (await bob.open(`room${TOPICS_MAX - 1}`, notes)).onBroadcast(([first]) => heard.push(first));
-  const rooms = await Promise.all(Array.from({ length: TOPICS_MAX }, (_, index) => ann.open(`room${index}`, notes)));
-  for (const room of rooms) room.broadcast(Uint8Array.of(1));
-  here.broadcast(Uint8Array.of(2));
-  await expect.poll(() => heard).toEqual([2]);
-  expect([...hub.groups()]).toEqual([]);
-});
+it(
+  "presence and broadcasts of a group without events pass through members, within a bound",
+  { tags: "deep" },
+  async () => {
+    await using grove = new Grove();
+    const alone = { peerExchange: false, now: () => Date.UTC(2026, 0) };
+    const [hub] = [await grove.start("hub", [], alone), await grove.start("next", ["hub"], alone)];
+    const [ann, bob] = [await grove.start("ann", ["hub"], alone), await grove.start("bob", ["next"], alone)];
+    const [here, there] = [await ann.open("lobby", notes), await bob.open("lobby", notes)];
+    const heard: (number | undefined)[] = [];
+    there.onBroadcast(([first]) => heard.push(first));
+    await expect.poll(() => (here.presence.set("here"), there.presence.states().get("ann"))).toBe("here");
+    (await bob.open(`room${TOPICS_MAX - 1}`, notes)).onBroadcast(([first]) => heard.push(first));
+    const rooms = await Promise.all(Array.from({ length: TOPICS_MAX }, (_, index) => ann.open(`room${index}`, notes)));
+    for (const room of rooms) room.broadcast(Uint8Array.of(1));
+    here.broadcast(Uint8Array.of(2));
+    await expect.poll(() => heard).toEqual([2]);
+    expect([...hub.groups()]).toEqual([]);
+  },
+);

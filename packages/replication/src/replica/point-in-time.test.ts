@@ -77,7 +77,7 @@ async function plan(backup: readonly Uint8Array[], at: number): Promise<RestoreS
   return steps;
 }
 
-test("a group is restored as it was, from a journal that begins with it", async () => {
+test("a group is restored as it was, from a journal that begins with it", { tags: "deep" }, async () => {
   const past = new Past();
   for (const at of [T1, T2, T3]) await past.count("n", at);
   await past.count("late", T3);
@@ -89,7 +89,7 @@ test("a group is restored as it was, from a journal that begins with it", async 
   expect(await valuesAt(backup, T3)).toEqual({ n: 3, late: 1 });
 });
 
-test("the journal reaches back to the older snapshot, and no further", async () => {
+test("the journal reaches back to the older snapshot, and no further", { tags: "deep" }, async () => {
   const past = new Past();
   const node = await past.node;
   for (const at of [T1, T2, T3]) {

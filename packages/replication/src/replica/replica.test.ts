@@ -284,33 +284,37 @@ describe("acknowledgements", () => {
     expect(counter.value()).toBe(5);
   });
 
-  it("when the storage fails: applied, not durable; then no own writes until it takes them again", async () => {
-    await using grove = new Grove();
-    const backing = createGroupStore(memoryStorage());
-    let isBroken = false;
-    const storage = altered(backing, {
-      durability: () => ({ durable: true, sync: true }),
-      commit: async (commit, options) => {
-        if (isBroken) throw new Error("disk full");
-        return await backing.commit(commit, options);
-      },
-    });
-    const a = await grove.start("a", [], { storage });
-    const b = await grove.start("b", ["a"]);
-    const counter = await a.open("c", gCounter);
-    await counter.mutate((c) => c.increment(1));
-    isBroken = true;
-    await expect(counter.mutate((c) => c.increment(1))).rejects.toMatchObject({ code: "APPLIED_NOT_DURABLE" });
-    expect(() => counter.mutate((c) => c.increment(1))).toThrow(expect.objectContaining({ code: "STORAGE_FAILED" }));
-    const onB = await b.open("c", gCounter);
-    await expect.poll(() => onB.value()).toBe(2);
-    onB.mutate((c) => c.increment(10));
-    await expect.poll(() => counter.value()).toBe(12);
-    isBroken = false;
-    await expect.poll(() => grove.notices.map(({ code }) => code)).toContain("STORAGE_RECOVERED");
-    await counter.mutate((c) => c.increment(100));
-    expect((await backing.load("c"))?.snapshot?.vector.total()).toBeGreaterThanOrEqual(3);
-  });
+  it(
+    "when the storage fails: applied, not durable; then no own writes until it takes them again",
+    { tags: "deep" },
+    async () => {
+      await using grove = new Grove();
+      const backing = createGroupStore(memoryStorage());
+      let isBroken = false;
+      const storage = altered(backing, {
+        durability: () => ({ durable: true, sync: true }),
+        commit: async (commit, options) => {
+          if (isBroken) throw new Error("disk full");
+          return await backing.commit(commit, options);
+        },
+      });
+      const a = await grove.start("a", [], { storage });
+      const b = await grove.start("b", ["a"]);
+      const counter = await a.open("c", gCounter);
+      await counter.mutate((c) => c.increment(1));
+      isBroken = true;
+      await expect(counter.mutate((c) => c.increment(1))).rejects.toMatchObject({ code: "APPLIED_NOT_DURABLE" });
+      expect(() => counter.mutate((c) => c.increment(1))).toThrow(expect.objectContaining({ code: "STORAGE_FAILED" }));
+      const onB = await b.open("c", gCounter);
+      await expect.poll(() => onB.value()).toBe(2);
+      onB.mutate((c) => c.increment(10));
+      await expect.poll(() => counter.value()).toBe(12);
+      isBroken = false;
+      await expect.poll(() => grove.notices.map(({ code }) => code)).toContain("STORAGE_RECOVERED");
+      await counter.mutate((c) => c.increment(100));
+      expect((await backing.load("c"))?.snapshot?.vector.total()).toBeGreaterThanOrEqual(3);
+    },
+  );
 });
 
 describe("the actor of a replica", () => {

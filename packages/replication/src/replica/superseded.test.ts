@@ -114,38 +114,42 @@ describe("an epoch that a peer has left", () => {
     expect(movedAside(grove)).toEqual(["m"]);
   });
 
-  it("is moved aside, too, when its writes were still in a journal as a peer compared with what was known without", async () => {
-    await using grove = new Grove({ halfOpenMs: 100 });
-    const backing = createGroupStore(new SimulatedDisk().backend());
-    const first = await grove.start("a", [], { storage: backing });
-    const b = await grove.start("b", ["a"]);
-    const counter = await first.open("c", gCounter);
-    await counter.mutate((c) => c.increment(1), { ack: { replicas: 1 } });
-    await first.snapshot();
-    grove.network.partition("a", "b");
-    await counter.mutate((c) => c.increment(1), { ack: "log" });
-    grove.crash("a");
-    grove.network.heal();
-    const loads = gate();
-    // The killed node has it open.
-    const storage = altered(backing, {
-      open: async () => {},
-      load: async (id) => await loads.opened.then(() => backing.load(id)),
-    });
-    const again = await grove.start("a", ["b"], { storage });
-    expect(again.group("c")?.phase).toBe("loading");
-    const before = b.peers()[0]?.lastSyncAt ?? 0;
-    await expect.poll(() => b.peers()[0]?.lastSyncAt ?? 0).toBeGreaterThan(before);
-    await afterDelivery(300);
-    grove.network.partition("a", "b");
-    await expect.poll(() => again.peers()).toEqual([]);
-    loads.open();
-    await expect.poll(() => again.group("c")?.events).toBe(2);
-    await b.delete("c");
-    grove.network.heal();
-    await expect.poll(() => again.group("c")?.phase).toBe("deleted");
-    expect(await again.superseded()).toMatchObject([{ id: "c", events: 2 }]);
-  });
+  it(
+    "is moved aside, too, when its writes were still in a journal as a peer compared with what was known without",
+    { tags: "deep" },
+    async () => {
+      await using grove = new Grove({ halfOpenMs: 100 });
+      const backing = createGroupStore(new SimulatedDisk().backend());
+      const first = await grove.start("a", [], { storage: backing });
+      const b = await grove.start("b", ["a"]);
+      const counter = await first.open("c", gCounter);
+      await counter.mutate((c) => c.increment(1), { ack: { replicas: 1 } });
+      await first.snapshot();
+      grove.network.partition("a", "b");
+      await counter.mutate((c) => c.increment(1), { ack: "log" });
+      grove.crash("a");
+      grove.network.heal();
+      const loads = gate();
+      // The killed node has it open.
+      const storage = altered(backing, {
+        open: async () => {},
+        load: async (id) => await loads.opened.then(() => backing.load(id)),
+      });
+      const again = await grove.start("a", ["b"], { storage });
+      expect(again.group("c")?.phase).toBe("loading");
+      const before = b.peers()[0]?.lastSyncAt ?? 0;
+      await expect.poll(() => b.peers()[0]?.lastSyncAt ?? 0).toBeGreaterThan(before);
+      await afterDelivery(300);
+      grove.network.partition("a", "b");
+      await expect.poll(() => again.peers()).toEqual([]);
+      loads.open();
+      await expect.poll(() => again.group("c")?.events).toBe(2);
+      await b.delete("c");
+      grove.network.heal();
+      await expect.poll(() => again.group("c")?.phase).toBe("deleted");
+      expect(await again.superseded()).toMatchObject([{ id: "c", events: 2 }]);
+    },
+  );
 
   it("is kept although the storage fails at that moment", async () => {
     await using grove = new Grove();

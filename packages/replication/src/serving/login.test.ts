@@ -57,7 +57,7 @@ test("a narrower credential counts without a pause, although rechecks keep overt
   expect(level()).toBe("read");
 });
 
-test("no order of renewals, rechecks and answers undoes a revocation or loses it", () => {
+test("no order of renewals, rechecks and answers undoes a revocation or loses it", { tags: "deep" }, () => {
   const actions = fc.constantFrom("present", "recheck", "revoke", "read", "answer", "answer", "fail");
   const steps = fc.array(fc.tuple(actions, fc.nat()), { maxLength: 30, size: "max" });
   const property = fc.property(fc.nat(3), steps, fc.boolean(), (overtaken, schedule, isRefusal) => {

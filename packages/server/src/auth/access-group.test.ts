@@ -11,7 +11,7 @@ import { AccessGroup } from "./access-group.ts";
 const ID = ["access", "rules"];
 const PATH = "/v1/groups/access%2Frules";
 
-test("rules in a group count on open links; only admins change it, and no user sees it", async () => {
+test("rules in a group count on open links; only admins change it, and no user sees it", { tags: "deep" }, async () => {
   const clients = webSocketClients();
   const tokens = new Map([
     [TOKEN, "admin"],

@@ -1,3 +1,4 @@
+// @module-tag deep
 /** One table of permission cases, through a client's link and through HTTP. */
 import { once } from "node:events";
 import { gCounter } from "@coppice/crdt";

@@ -15,7 +15,7 @@ test("numbers and sizes stand to the right, the rest to the left", () => {
   ]);
 });
 
-test("a table may have very many rows", () => {
+test("a table may have very many rows", { tags: "deep" }, () => {
   expect(
     table(
       ["ID"],

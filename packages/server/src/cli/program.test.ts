@@ -36,7 +36,7 @@ test("the help lists each command in a group, in one block", async () => {
   expect(groups.at(-1)).toEqual(["Other", "completion", "help"]);
 });
 
-test("every command helps, with an example", async () => {
+test("every command helps, with an example", { tags: "deep" }, async () => {
   const help = await output("--help");
   const commands = [...help.out.matchAll(/^ {2}([a-z-]+)[ |]/gm)].map(([, name = ""]) => name);
   expect(commands.length).toBeGreaterThan(20);

@@ -19,7 +19,7 @@ async function count(data: string, ids: readonly string[]): Promise<void> {
   await node.close();
 }
 
-test("checks and repairs a whole directory, and refuses one that is none or in use", async () => {
+test("checks and repairs a whole directory, and refuses one that is none or in use", { tags: "deep" }, async () => {
   const data = await directory();
   await expect(checkDirectory(data)).rejects.toMatchObject({ code: "INVALID_OPTIONS" });
   await count(data, ["a", "b"]);

@@ -5,51 +5,55 @@ import { type HttpClientError, createHttpClient } from "./index.ts";
 const INCREMENT = { type: "gcounter", operations: [{ op: "increment" }], value: true };
 
 // The nodes are not linked, so a value tells which of them took how many writes.
-test("a write is repeated where it may have been applied, and goes elsewhere where it was not", async () => {
-  const [a, b] = [await serve(), await serve()];
-  const client = createHttpClient({ urls: [a.gateway.url, b.gateway.url], token: TOKEN });
-  const send = fetch;
-  let afterWrite: (() => void)[] = [];
-  const spy = vi.spyOn(globalThis, "fetch").mockImplementation(async (url, init) => {
-    const response = await send(url, init);
-    const lose = init?.method === "POST" ? afterWrite.shift() : undefined;
-    if (lose === undefined) return response;
-    lose();
-    throw new TypeError("fetch failed", { cause: { code: "ECONNRESET" } });
-  });
-  onTestFinished(() => spy.mockRestore());
+test(
+  "a write is repeated where it may have been applied, and goes elsewhere where it was not",
+  { tags: "deep" },
+  async () => {
+    const [a, b] = [await serve(), await serve()];
+    const client = createHttpClient({ urls: [a.gateway.url, b.gateway.url], token: TOKEN });
+    const send = fetch;
+    let afterWrite: (() => void)[] = [];
+    const spy = vi.spyOn(globalThis, "fetch").mockImplementation(async (url, init) => {
+      const response = await send(url, init);
+      const lose = init?.method === "POST" ? afterWrite.shift() : undefined;
+      if (lose === undefined) return response;
+      lose();
+      throw new TypeError("fetch failed", { cause: { code: "ECONNRESET" } });
+    });
+    onTestFinished(() => spy.mockRestore());
 
-  afterWrite = [() => {}, () => {}];
-  expect(await client.write("c/1", INCREMENT)).toMatchObject({ value: 1, replayed: true });
-  expect(b.node.group(["c", "1"])).toBeUndefined();
+    afterWrite = [() => {}, () => {}];
+    expect(await client.write("c/1", INCREMENT)).toMatchObject({ value: 1, replayed: true });
+    expect(b.node.group(["c", "1"])).toBeUndefined();
 
-  const controller = new AbortController();
-  afterWrite = [() => controller.abort()];
-  const error = (await client
-    .write("d", INCREMENT, { signal: controller.signal })
-    .catch((thrown: unknown) => thrown)) as HttpClientError;
-  expect(error).toMatchObject({ code: "ABORTED", applied: undefined, url: b.gateway.url });
-  expect(await client.write("d", INCREMENT, error)).toMatchObject({ value: 1, replayed: true });
+    const controller = new AbortController();
+    afterWrite = [() => controller.abort()];
+    const error = (await client
+      .write("d", INCREMENT, { signal: controller.signal })
+      .catch((thrown: unknown) => thrown)) as HttpClientError;
+    expect(error).toMatchObject({ code: "ABORTED", applied: undefined, url: b.gateway.url });
+    expect(await client.write("d", INCREMENT, error)).toMatchObject({ value: 1, replayed: true });
 
-  await expect(client.write("c/1", { operations: [{ op: "none" }] })).rejects.toMatchObject({
-    code: "UNKNOWN_OPERATION",
-    applied: false,
-  });
-  await expect(client.write("c/1", { ...INCREMENT, ack: { replicas: 1 }, timeoutMs: 10 })).rejects.toMatchObject({
-    code: "TIMEOUT",
-    applied: true,
-  });
-  await a.gateway.drain(0);
-  expect(await client.write("c/1", INCREMENT)).toMatchObject({ value: 3, replayed: false });
-  const { sessionToken } = await client.write("c/1", INCREMENT);
-  expect(await client.read("c/1", { sessionToken })).toMatchObject({ value: 1 });
+    await expect(client.write("c/1", { operations: [{ op: "none" }] })).rejects.toMatchObject({
+      code: "UNKNOWN_OPERATION",
+      applied: false,
+    });
+    await expect(client.write("c/1", { ...INCREMENT, ack: { replicas: 1 }, timeoutMs: 10 })).rejects.toMatchObject({
+      code: "TIMEOUT",
+      applied: true,
+    });
+    await a.gateway.drain(0);
+    expect(await client.write("c/1", INCREMENT)).toMatchObject({ value: 3, replayed: false });
+    const { sessionToken } = await client.write("c/1", INCREMENT);
+    expect(await client.read("c/1", { sessionToken })).toMatchObject({ value: 1 });
 
-  const alone = createHttpClient({ urls: [a.gateway.url], token: TOKEN, timeoutMs: 50 });
-  await expect(alone.write("c/1", INCREMENT)).rejects.toMatchObject({ code: "UNREACHABLE", applied: false });
-  for (const value of [Number.NaN, new Date(), new Set()]) {
-    await expect(client.write("r", { operations: [{ op: "set", args: [value] }] })).rejects.toThrow(TypeError);
-  }
-});
+    const alone = createHttpClient({ urls: [a.gateway.url], token: TOKEN, timeoutMs: 50 });
+    await expect(alone.write("c/1", INCREMENT)).rejects.toMatchObject({ code: "UNREACHABLE", applied: false });
+    for (const value of [Number.NaN, new Date(), new Set()]) {
+      await expect(client.write("r", { operations: [{ op: "set", args: [value] }] })).rejects.toThrow(TypeError);
+    }
+  },
+);
 
 test.each([
   [413, "text/html", { code: "BODY_TOO_LARGE", applied: false }, 1],

@@ -39,22 +39,26 @@ async function visit(data: string, settings: Layout = PLAIN_LAYOUT) {
   };
 }
 
-test("a node moves on and back as itself, with unchanged settings, also in a renamed directory", async () => {
-  const former = await directory();
-  const first = await visit(former);
-  await migrate(former, { to: `lmdb:${former}/one`, signal });
-  const data = `${former}-renamed`;
-  await rename(former, data);
-  expect(await visit(data)).toEqual({ ...first, starts: 2 });
-  await migrate(data, { to: `level:${data}/two`, signal });
-  expect(await visit(data)).toEqual({ ...first, starts: 3 });
-  await expect(migrate(data, { to: "level:", signal })).rejects.toMatchObject({ code: "EXISTS" });
-  await rm(join(data, "db"), { recursive: true });
-  await migrate(data, { to: "level:", signal });
-  await rm(join(data, "two"), { recursive: true });
-  expect(await visit(data)).toEqual({ ...first, starts: 4 });
-  expect(await checkDirectory(data)).toMatchObject({ groups: 1, damaged: 0 });
-});
+test(
+  "a node moves on and back as itself, with unchanged settings, also in a renamed directory",
+  { tags: "deep" },
+  async () => {
+    const former = await directory();
+    const first = await visit(former);
+    await migrate(former, { to: `lmdb:${former}/one`, signal });
+    const data = `${former}-renamed`;
+    await rename(former, data);
+    expect(await visit(data)).toEqual({ ...first, starts: 2 });
+    await migrate(data, { to: `level:${data}/two`, signal });
+    expect(await visit(data)).toEqual({ ...first, starts: 3 });
+    await expect(migrate(data, { to: "level:", signal })).rejects.toMatchObject({ code: "EXISTS" });
+    await rm(join(data, "db"), { recursive: true });
+    await migrate(data, { to: "level:", signal });
+    await rm(join(data, "two"), { recursive: true });
+    expect(await visit(data)).toEqual({ ...first, starts: 4 });
+    expect(await checkDirectory(data)).toMatchObject({ groups: 1, damaged: 0 });
+  },
+);
 
 test("stored key rings move with the node", async () => {
   const data = await directory();

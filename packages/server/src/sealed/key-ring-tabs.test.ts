@@ -1,3 +1,4 @@
+// @module-tag deep
 import { abortable } from "@coppice/storage/basics";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { defineTable, openTable, unchecked } from "../collections/index.ts";

@@ -89,7 +89,7 @@ for (const { name, make, head } of engines) {
       expect(await count(backend)).toBe(50);
     });
 
-    it("that this user may not write is refused with advice", async () => {
+    it("that this user may not write is refused with advice", { tags: "deep" }, async () => {
       const location = join(directory, "data");
       await fill(make(location));
       chmodSync(location, 0o555);

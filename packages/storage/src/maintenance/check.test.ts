@@ -202,7 +202,7 @@ describe("repairStorage", () => {
     await store.close();
   });
 
-  it("repairs more than a report names", async () => {
+  it("repairs more than a report names", { tags: "deep" }, async () => {
     const { store, backend } = await openStore();
     const records = Array.from({ length: 10_000 }, (_, index) => record("a", index));
     await store.commit({ created: [meta("a"), meta("b")], records: [...records, record("b", 0)] });

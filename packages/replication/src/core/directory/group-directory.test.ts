@@ -124,7 +124,7 @@ describe("the directory of groups", () => {
     expect(groups.get(keyOf(0))?.usedAt).toBe(5);
   });
 
-  it("holds all of it together however often groups change at rest", () => {
+  it("holds all of it together however often groups change at rest", { tags: "deep" }, () => {
     const groups = directory(2000);
     for (let round = 1; round <= 7; round++) {
       for (let index = 0; index < 2000; index++) {
@@ -198,7 +198,7 @@ describe("the directory of groups", () => {
     expect(groups.knowsDigests(groups.sums?.indexes.get("words"))).toBe(true);
   });
 
-  it("lists a domain in pages that agree with the other side's, and says what differs", () => {
+  it("lists a domain in pages that agree with the other side's, and says what differs", { tags: "deep" }, () => {
     const [ours, theirs] = [directory(9000), directory(9000)];
     theirs.addStored(stored(9001), false);
     ours.addStored(stored(-1), false);

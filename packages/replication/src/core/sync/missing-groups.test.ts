@@ -105,7 +105,7 @@ describe("groups that this node does not know", () => {
     expect(bench.compared).toEqual(["b"]);
   });
 
-  it("are as many as there is room for, and remembered in no greater number", () => {
+  it("are as many as there is room for, and remembered in no greater number", { tags: "deep" }, () => {
     const bench = new Bench();
     const peer = bench.link("a");
     bench.room = 3;

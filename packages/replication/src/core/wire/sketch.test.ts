@@ -60,7 +60,7 @@ describe("a sketch", () => {
     expect(cellsNeeded(1000, 0)).toBe(1);
   });
 
-  it("needs cells in proportion to the difference, whatever the size of the sets", () => {
+  it("needs cells in proportion to the difference, whatever the size of the sets", { tags: "deep" }, () => {
     for (const changed of [1, 10, 100]) {
       for (const common of [200, 20_000]) expect(cellsNeeded(common, changed)).toBeLessThanOrEqual(3 * changed + 8);
     }

@@ -76,7 +76,7 @@ test("a peer that the program has dialled gets no link, and keeps its connection
   expect(await echo(own, 7)).toBe(7);
 });
 
-test("the program's stream outlives the transport, and the node can be lent again", async () => {
+test("the program's stream outlives the transport, and the node can be lent again", { tags: "deep" }, async () => {
   const [mine, theirs] = await Promise.all([program(), program()]);
   const protocols = mine.getProtocols();
   const own = await mine.dialProtocol(multiaddr(addressOf(theirs)), ECHO);

@@ -43,7 +43,7 @@ function failWrites({ secrets }: Device): Disposable {
   });
 }
 
-test("a code pairs two devices, once", async () => {
+test("a code pairs two devices, once", { tags: "deep" }, async () => {
   const [laptop, phone, late] = await Promise.all([start(), start({ listen: [] }), start()]);
   const code = await laptop.devices.invite({ label: "phone" });
   const host = { peer: laptop.peer.id, label: "laptop", addresses: [laptop.peer.address] };
@@ -59,31 +59,35 @@ test("a code pairs two devices, once", async () => {
   expect(laptop.devices.list()).toEqual([{ peer: phone.peer.id, label: "phone", addresses: [] }]);
 });
 
-test("expired, revoked and mistyped codes fail with their cause, and leave the right code usable", async () => {
-  const [host, guest] = await Promise.all([start(), start()]);
-  const [code, revoked] = [await host.devices.invite(), await host.devices.invite()];
-  expect([await host.devices.revoke(revoked), await host.devices.revoke(revoked)]).toEqual([true, false]);
-  const { address } = host.peer;
-  const cases: readonly [string, object][] = [
-    [revoked, failure("NOT_ADMITTED", /revoked/)],
-    [changed(code, { expiresAt: 1e12 }), failure("INVITE_EXPIRED", /expired at 2001-09-09.*clocks/)],
-    [
-      changed(code, { code: parseInvite(code).code.with(20, 0).with(21, 0).with(22, 0) }),
-      failure("NOT_ADMITTED", /mistyped/),
-    ],
-    [changed(code, { addresses: [address.replace("tcp", "tcq")] }), failure("INVALID_OPTIONS", /mistyped/)],
-    [changed(code, { addresses: [address.replace(/\/p2p.*/, "")] }), failure("INVALID_OPTIONS", /mistyped/)],
-    [changed(code, { addresses: [address.replace(/tcp\/\d+/, "tcp/1")] }), failure("DIAL_FAILED", /copied exactly/)],
-    [changed(code, { expiresAt: -1e30 }), failure("INVALID_OPTIONS", /mistyped/)],
-    [changed(code, { networkKey: createNetworkKey() }), failure("INVALID_OPTIONS", /networkKey/)],
-    [code.slice(0, -9), failure("INVALID_OPTIONS", /incomplete/)],
-    [undefined as never, failure("INVALID_OPTIONS", /not a valid invite/)],
-  ];
-  for (const [wrong, error] of cases) await expect(guest.devices.join(wrong)).rejects.toMatchObject(error);
-  await expect(host.devices.join(code)).rejects.toMatchObject(failure("INVALID_OPTIONS", /other device/));
-  expect([guest.devices.list(), host.devices.list()]).toEqual([[], []]);
-  await guest.devices.join(code);
-});
+test(
+  "expired, revoked and mistyped codes fail with their cause, and leave the right code usable",
+  { tags: "deep" },
+  async () => {
+    const [host, guest] = await Promise.all([start(), start()]);
+    const [code, revoked] = [await host.devices.invite(), await host.devices.invite()];
+    expect([await host.devices.revoke(revoked), await host.devices.revoke(revoked)]).toEqual([true, false]);
+    const { address } = host.peer;
+    const cases: readonly [string, object][] = [
+      [revoked, failure("NOT_ADMITTED", /revoked/)],
+      [changed(code, { expiresAt: 1e12 }), failure("INVITE_EXPIRED", /expired at 2001-09-09.*clocks/)],
+      [
+        changed(code, { code: parseInvite(code).code.with(20, 0).with(21, 0).with(22, 0) }),
+        failure("NOT_ADMITTED", /mistyped/),
+      ],
+      [changed(code, { addresses: [address.replace("tcp", "tcq")] }), failure("INVALID_OPTIONS", /mistyped/)],
+      [changed(code, { addresses: [address.replace(/\/p2p.*/, "")] }), failure("INVALID_OPTIONS", /mistyped/)],
+      [changed(code, { addresses: [address.replace(/tcp\/\d+/, "tcp/1")] }), failure("DIAL_FAILED", /copied exactly/)],
+      [changed(code, { expiresAt: -1e30 }), failure("INVALID_OPTIONS", /mistyped/)],
+      [changed(code, { networkKey: createNetworkKey() }), failure("INVALID_OPTIONS", /networkKey/)],
+      [code.slice(0, -9), failure("INVALID_OPTIONS", /incomplete/)],
+      [undefined as never, failure("INVALID_OPTIONS", /not a valid invite/)],
+    ];
+    for (const [wrong, error] of cases) await expect(guest.devices.join(wrong)).rejects.toMatchObject(error);
+    await expect(host.devices.join(code)).rejects.toMatchObject(failure("INVALID_OPTIONS", /other device/));
+    expect([guest.devices.list(), host.devices.list()]).toEqual([[], []]);
+    await guest.devices.join(code);
+  },
+);
 
 test("misuse is reported", async () => {
   await expect(pairing().invite()).rejects.toMatchObject(failure("CLOSED", /admission/));

@@ -70,34 +70,42 @@ test("a node deletes its own expired backups and drafts, and no other file", asy
   expect(new Set(await readdir(to))).toEqual(new Set([...others, basename(file)]));
 });
 
-test("a backup that comes back damaged does not replace the good one, and shows in routes and metrics", async () => {
-  const { schedule, to, trial } = await setUp();
-  const { call } = await serve({ backups: schedule });
-  const good = await schedule.run();
-  trial.mockImplementationOnce(async (file, options) => {
-    await writeFile(file, (await readFile(file)).fill(0xff, 20, 24));
-    return await trialRestore(file, options);
-  });
-  expect(await call("POST", "/v1/backups", { body: {} })).toMatchObject({ body: { code: "BACKUP_FAILED" } });
-  expect(await readdir(to)).toEqual([basename(good.file)]);
-  expect((await call("GET", "/v1/backups")).body).toMatchObject({ newest: good, failure: { code: "CORRUPT" } });
-  const { body } = await call("GET", "/v1/metrics");
-  expect(body).toContain('coppice_backups_total{outcome="failed"} 1\n');
-  expect(body).toContain(`coppice_backup_timestamp_seconds ${Date.parse(good.at) / 1000}\n`);
-});
+test(
+  "a backup that comes back damaged does not replace the good one, and shows in routes and metrics",
+  { tags: "deep" },
+  async () => {
+    const { schedule, to, trial } = await setUp();
+    const { call } = await serve({ backups: schedule });
+    const good = await schedule.run();
+    trial.mockImplementationOnce(async (file, options) => {
+      await writeFile(file, (await readFile(file)).fill(0xff, 20, 24));
+      return await trialRestore(file, options);
+    });
+    expect(await call("POST", "/v1/backups", { body: {} })).toMatchObject({ body: { code: "BACKUP_FAILED" } });
+    expect(await readdir(to)).toEqual([basename(good.file)]);
+    expect((await call("GET", "/v1/backups")).body).toMatchObject({ newest: good, failure: { code: "CORRUPT" } });
+    const { body } = await call("GET", "/v1/metrics");
+    expect(body).toContain('coppice_backups_total{outcome="failed"} 1\n');
+    expect(body).toContain(`coppice_backup_timestamp_seconds ${Date.parse(good.at) / 1000}\n`);
+  },
+);
 
-test("backups that failed their trial take no good one's place, also after restarts, and expire", async () => {
-  const { schedule, start, to, trial } = await setUp({ keep: 3 });
-  const good = [await schedule.run()];
-  trial.mockRejectedValueOnce(Object.assign(new Error("a group does not load"), { code: "GROUP_DEGRADED" }));
-  await expect(schedule.run()).rejects.toMatchObject({ code: "BACKUP_FAILED" });
-  for (const files of [3, 4, 3]) {
-    good.push(await (await start()).run());
-    const names = await readdir(to);
-    expect(names).toEqual(expect.arrayContaining(good.slice(-3).map(({ file }) => basename(file))));
-    expect(names).toHaveLength(files);
-  }
-});
+test(
+  "backups that failed their trial take no good one's place, also after restarts, and expire",
+  { tags: "deep" },
+  async () => {
+    const { schedule, start, to, trial } = await setUp({ keep: 3 });
+    const good = [await schedule.run()];
+    trial.mockRejectedValueOnce(Object.assign(new Error("a group does not load"), { code: "GROUP_DEGRADED" }));
+    await expect(schedule.run()).rejects.toMatchObject({ code: "BACKUP_FAILED" });
+    for (const files of [3, 4, 3]) {
+      good.push(await (await start()).run());
+      const names = await readdir(to);
+      expect(names).toEqual(expect.arrayContaining(good.slice(-3).map(({ file }) => basename(file))));
+      expect(names).toHaveLength(files);
+    }
+  },
+);
 
 test("a location that cannot be written is tried again early", async () => {
   const { schedule, to } = await setUp();
@@ -128,7 +136,7 @@ test("retention keeps the newest, and the last of each day that has one", () => 
   expect(expired(files, { keep: 2, keepDays: 3 }).map(({ hour }) => hour)).toEqual([2400, 70, 46, 23]);
 });
 
-test("backups from a clock that was ahead do not take the places of the newest", async () => {
+test("backups from a clock that was ahead do not take the places of the newest", { tags: "deep" }, async () => {
   const { schedule, to, node } = await setUp({ keep: 2 });
   const first = await schedule.run();
   const ahead = [1000, 1001].map((hours) => backupName(Date.now() + hours * HOUR_MS, node.id));
@@ -150,14 +158,14 @@ describe.skipIf(!process.env["COPPICE_S3"])("in a bucket", () => {
     return `s3:/${pathname}/${randomUUID()}?endpoint=${origin}`;
   }
 
-  test("backups are written, tried and deleted", async () => {
+  test("backups are written, tried and deleted", { tags: "deep" }, async () => {
     const { schedule, to } = await setUp({ to: bucket() });
     await schedule.run();
     const { at, bytes } = await schedule.run();
     expect(await listBackups(await backupLocation(to), signal)).toMatchObject([{ at: Date.parse(at), bytes }]);
   });
 
-  test("a file of several parts comes back whole; one that breaks off does not exist", async () => {
+  test("a file of several parts comes back whole; one that breaks off does not exist", { tags: "deep" }, async () => {
     const to = bucket();
     const location = await backupLocation(to);
     const bytes = randomBytes(17 << 20);

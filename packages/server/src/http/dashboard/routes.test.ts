@@ -28,7 +28,7 @@ async function cookie(served: Served): Promise<string> {
   return set.split(";", 1)[0] ?? "";
 }
 
-test("groups are searched, sorted and paged by the server", async () => {
+test("groups are searched, sorted and paged by the server", { tags: "deep" }, async () => {
   const served = await serve();
   await fill(served);
   expect(await listed(served, "limit=3")).toEqual({ total: 12, ids: ["a", "b", "c"] });
@@ -60,7 +60,7 @@ test("a group's details have its vector and its members", async () => {
   expect(await served.call("GET", "/v1/dashboard/groups/none")).toMatchObject({ status: 404 });
 });
 
-test("the stream tells of the node at once, and of notices", async () => {
+test("the stream tells of the node at once, and of notices", { tags: "deep" }, async () => {
   const notices = new NoticeLog();
   for (let count = 0; count < 300; count++) notices.add({ code: "CLOCK_SKEW", message: `number ${count}` });
   const served = await serve({ notices });
@@ -90,7 +90,7 @@ test("the stream tells of the node at once, and of notices", async () => {
   expect(overview.notices[0]).toMatchObject({ code: "CLOCK_SKEW", message: "number 299" });
 });
 
-test("a browser that has signed in reads, and changes nothing", async () => {
+test("a browser that has signed in reads, and changes nothing", { tags: "deep" }, async () => {
   const served = await serve();
   await fill(served);
   const headers = { cookie: await cookie(served) };

@@ -74,7 +74,7 @@ test.each(["", "/value", "/document"])("GET of a group%s says 404 only after a m
   expect(await b.call("GET", `${PATH}${rest}?consistency=majority&timeoutMs=20`)).toMatchObject({ status: 504 });
 });
 
-test("a removal with a session token removes what the session has written", async () => {
+test("a removal with a session token removes what the session has written", { tags: "deep" }, async () => {
   const { a, b, unheard } = await pair();
   const sessionToken = session(await unheard(() => set(a, "ann")))["session-token"];
   const client = createHttpClient({ urls: [b.gateway.url], token: TOKEN });
@@ -103,7 +103,7 @@ test("a write whose session is out of reach is not applied, and leaves its key u
   expect(await write(60_000)).toMatchObject({ status: 200, body: { value: 3 } });
 });
 
-test("a conditional deletion with a session token judges the session's state", async () => {
+test("a conditional deletion with a session token judges the session's state", { tags: "deep" }, async () => {
   const { a, b, unheard } = await pair();
   const written = await unheard(() => count(a));
   const headers = { ...session(written), "if-match": `"${(written.body as { digest: string }).digest}"` };

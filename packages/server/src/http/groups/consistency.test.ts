@@ -74,23 +74,27 @@ test("reads and writes by majority and by number", async () => {
   expect(await read(a, "other", "?consistency=all")).toMatchObject({ status: 409, body: { code: "NO_MEMBERSHIP" } });
 });
 
-test("a full session token drops the groups that were unused for the longest time, and reports it", async () => {
-  const a = await serve({ limits: { sessionTokenBytesMax: 200 } });
-  const behind = await serve();
-  const covers = async (token: string, id: string): Promise<boolean> =>
-    (await read(behind, id, "?timeoutMs=0", token)).status === 504;
-  let answer = await increment(a, "notes/often");
-  answer = await increment(a, "notes/0", {}, sessionOf(answer));
-  expect(answer.headers).not.toHaveProperty("session-token-dropped");
-  for (let index = 1; index < 10; index++) {
-    answer = await read(a, "notes/often", "", sessionOf(answer));
-    answer = await increment(a, `notes/${index}`, {}, sessionOf(answer));
-    expect(sessionOf(answer).length).toBeLessThanOrEqual(200);
-  }
-  expect(answer.headers["session-token-dropped"]).toBe("1");
-  const ids = ["notes/9", "notes/often", "notes/8", "notes/0"];
-  expect(await Promise.all(ids.map((id) => covers(sessionOf(answer), id)))).toEqual([true, true, true, false]);
-});
+test(
+  "a full session token drops the groups that were unused for the longest time, and reports it",
+  { tags: "deep" },
+  async () => {
+    const a = await serve({ limits: { sessionTokenBytesMax: 200 } });
+    const behind = await serve();
+    const covers = async (token: string, id: string): Promise<boolean> =>
+      (await read(behind, id, "?timeoutMs=0", token)).status === 504;
+    let answer = await increment(a, "notes/often");
+    answer = await increment(a, "notes/0", {}, sessionOf(answer));
+    expect(answer.headers).not.toHaveProperty("session-token-dropped");
+    for (let index = 1; index < 10; index++) {
+      answer = await read(a, "notes/often", "", sessionOf(answer));
+      answer = await increment(a, `notes/${index}`, {}, sessionOf(answer));
+      expect(sessionOf(answer).length).toBeLessThanOrEqual(200);
+    }
+    expect(answer.headers["session-token-dropped"]).toBe("1");
+    const ids = ["notes/9", "notes/often", "notes/8", "notes/0"];
+    expect(await Promise.all(ids.map((id) => covers(sessionOf(answer), id)))).toEqual([true, true, true, false]);
+  },
+);
 
 test("a group that does not fit into a session token is written, and reported as dropped", async () => {
   const { status, headers } = await increment(await serve({ limits: { sessionTokenBytesMax: 10 } }), "notes/a");

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { Sessions } from "./sessions.ts";
 
-test("who has begun as many sessions as there may be keeps nobody else from it", () => {
+test("who has begun as many sessions as there may be keeps nobody else from it", { tags: "deep" }, () => {
   const sessions = new Sessions();
   onTestFinished(() => sessions.endAll());
   const [first] = Array.from({ length: 10_000 }, () => sessions.create("a").id);

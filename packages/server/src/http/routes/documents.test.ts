@@ -155,32 +155,36 @@ test("bytes must be declared as such, and JSON is not taken for them", async () 
   expect(reader).toMatchObject({ status: 403 });
 });
 
-test("Automerge changes that nest too deeply are refused, also if each adds only some levels", async () => {
-  const served = await serve({ types }, { types });
-  const levels = (from: number, length: number, deps: string[]): Uint8Array => {
-    const parents = Array.from({ length }, (_, index) => (from + index === 0 ? "_root" : `${from + index}@aa`));
-    const ops = parents.map((obj) => ({ action: "makeMap", obj, key: "a", pred: [] }));
-    return A.encodeChange({
-      actor: "aa",
-      seq: deps.length + 1,
-      startOp: from + 1,
-      time: 0,
-      author: null,
-      message: null,
-      deps,
-      ops,
-    });
-  };
-  const send = (change: Uint8Array) => post(served, "a/document?type=automerge", change);
-  const first = levels(0, 100, []);
-  const deps = [A.decodeChange(first).hash];
-  expect(await send(first)).toMatchObject({ status: 200 });
-  for (const length of [413, 8000])
-    expect(await send(levels(100, length, deps))).toMatchObject({ body: { code: "LIMIT_EXCEEDED" } });
-  expect(await send(levels(100, 1, deps))).toMatchObject({ status: 200 });
-});
+test(
+  "Automerge changes that nest too deeply are refused, also if each adds only some levels",
+  { tags: "deep" },
+  async () => {
+    const served = await serve({ types }, { types });
+    const levels = (from: number, length: number, deps: string[]): Uint8Array => {
+      const parents = Array.from({ length }, (_, index) => (from + index === 0 ? "_root" : `${from + index}@aa`));
+      const ops = parents.map((obj) => ({ action: "makeMap", obj, key: "a", pred: [] }));
+      return A.encodeChange({
+        actor: "aa",
+        seq: deps.length + 1,
+        startOp: from + 1,
+        time: 0,
+        author: null,
+        message: null,
+        deps,
+        ops,
+      });
+    };
+    const send = (change: Uint8Array) => post(served, "a/document?type=automerge", change);
+    const first = levels(0, 100, []);
+    const deps = [A.decodeChange(first).hash];
+    expect(await send(first)).toMatchObject({ status: 200 });
+    for (const length of [413, 8000])
+      expect(await send(levels(100, length, deps))).toMatchObject({ body: { code: "LIMIT_EXCEEDED" } });
+    expect(await send(levels(100, 1, deps))).toMatchObject({ status: 200 });
+  },
+);
 
-test.for([513, 30_000])("a Yjs import of %i levels is refused as a whole", async (levels) => {
+test.for([513, 30_000])("a Yjs import of %i levels is refused as a whole", { tags: "deep" }, async (levels) => {
   const served = await serve({ types }, { types });
   const replica = await served.node.open(["a", "b"], yjsDoc({ note: "text" }));
   const [deep, flat] = [new Y.Doc(), new Y.Doc()];

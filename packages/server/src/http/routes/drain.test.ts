@@ -31,7 +31,7 @@ const fill = (node: Node, length: number) => Promise.all(Array.from({ length }, 
 const contents = (node: Node) => [...node.groups({ sorted: true })].map(({ id, digest }) => [id, digest]);
 const failure = (text: string) => ({ status: 504, body: { code: "TIMEOUT", detail: expect.stringContaining(text) } });
 
-test("a drain waits for a replacement that is still fetching, and reports its progress", async () => {
+test("a drain waits for a replacement that is still fetching, and reports its progress", { tags: "deep" }, async () => {
   const { network, node, gateway, join } = await cluster();
   await fill(node, 1500);
   network.setFaults({ delayMs: [30, 30] });
@@ -72,7 +72,7 @@ test("a drain ends although both sides keep writing to the group", async () => {
   expect(answers.map(({ body }) => body)).toEqual([{ peers: 1 }, { peers: 1 }]);
 });
 
-test("a missing member fails a drain only if no other peer has the groups", async () => {
+test("a missing member fails a drain only if no other peer has the groups", { tags: "deep" }, async () => {
   const { node, join, drain } = await cluster();
   const gone = await join("gone");
   await add(node, 0);
@@ -90,7 +90,7 @@ test("a drain names the domains that no peer replicates", async () => {
   expect((await drain()).body).toEqual({ peers: 1, unreplicated: ["local"] });
 });
 
-test("a peer that has a group with another type does not confirm it", async () => {
+test("a peer that has a group with another type does not confirm it", { tags: "deep" }, async () => {
   const { node, start, drain } = await cluster();
   await fill(node, 2);
   const peer = await start("other");

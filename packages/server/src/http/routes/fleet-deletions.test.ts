@@ -34,14 +34,14 @@ async function start() {
   return { database, other };
 }
 
-test("a repeated deletion removes the subdocuments that the first one has left", async () => {
+test("a repeated deletion removes the subdocuments that the first one has left", { tags: "deep" }, async () => {
   const { database, other } = await start();
   const third = await serve({ types }, { types, fleet: database.journal() });
   expect((await third.call("DELETE", PATH)).status).toBe(410);
   await expect(other.node.open(LATE, note)).rejects.toMatchObject({ code: "GROUP_DELETED" });
 });
 
-test("a repeated deletion spares a root that is created again meanwhile", async () => {
+test("a repeated deletion spares a root that is created again meanwhile", { tags: "deep" }, async () => {
   const { database, other } = await start();
   const journal = database.journal();
   const third = await serve({ types }, { types, fleet: journal });

@@ -71,7 +71,7 @@ test("tells how far a recovery is, and nothing else, before its result", async (
   );
 });
 
-test("connecting needs a transport, and an address", async () => {
+test("connecting needs a transport, and an address", { tags: "deep" }, async () => {
   const { call } = await serve();
   const post = (body: unknown): Promise<unknown> => call("POST", "/v1/peers", { body });
   expect(await post({ address: "/ip4/127.0.0.1/tcp/1" })).toMatchObject({

@@ -7,7 +7,7 @@ async function present(served: Served): Promise<unknown> {
   return ((await served.call("GET", "/v1/groups/doc/presence")).body as { present: unknown }).present;
 }
 
-test("several users at one node have a state each, which other nodes see", async () => {
+test("several users at one node have a state each, which other nodes see", { tags: "deep" }, async () => {
   const network = createMemoryNetwork();
   const a = await serve({}, { transport: network.transport("a") });
   const b = await serve({}, { transport: network.transport("b") });

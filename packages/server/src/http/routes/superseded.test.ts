@@ -4,7 +4,7 @@ import { createGroupStore, memoryStorage } from "@coppice/storage";
 import { expect, test, vi } from "vitest";
 import { READ_TOKEN, serve } from "../gateway.test-support.ts";
 
-test("an administrator lists, reads and removes the states that were set aside", async () => {
+test("an administrator lists, reads and removes the states that were set aside", { tags: "deep" }, async () => {
   const network = createMemoryNetwork();
   const { node, call } = await serve({}, { transport: network.transport("a") });
   await using peer = await createNode({ transport: network.transport("b") });

@@ -5,7 +5,7 @@ import type { View } from "../groups/views.ts";
 
 const double: View = { name: "double", kind: "scalar", handler: (params) => 2 * (params as number) };
 
-test("calls a scalar view with its parameters and the node", async () => {
+test("calls a scalar view with its parameters and the node", { tags: "deep" }, async () => {
   const total: View = {
     name: "total",
     description: "The sum of counters",

@@ -22,7 +22,7 @@ test("tells the value now and after each change, and the end", { tags: "deep" },
   await expect.poll(() => stream.isEnded).toBe(true);
 });
 
-test("resumes: tells nothing that is known already", async () => {
+test("resumes: tells nothing that is known already", { tags: "deep" }, async () => {
   const served = await serve();
   await increment(served);
   const first = new Stream(served, "/v1/groups/n/watch");
@@ -57,7 +57,7 @@ test("a slow reader gets the last value, and the server keeps no queue for it", 
   expect(stream.values.length).toBeLessThan(50);
 });
 
-test("many watchers of one group all get the final value", async () => {
+test("many watchers of one group all get the final value", { tags: "deep" }, async () => {
   const served = await serve();
   await increment(served);
   const streams = Array.from({ length: 100 }, () => new Stream(served, "/v1/groups/n/watch"));

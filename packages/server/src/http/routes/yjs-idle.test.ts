@@ -1,3 +1,4 @@
+// @module-tag deep
 import { once } from "node:events";
 import { yjsDoc } from "@coppice/crdt/yjs";
 import { expect, onTestFinished, test, vi } from "vitest";

@@ -44,7 +44,7 @@ function edit(served: Served, id: string, token = TOKEN, room = encodeURICompone
   return { doc, text, read: () => text.toJSON(), provider };
 }
 
-test("clients of y-websocket edit one document, which the node keeps", async () => {
+test("clients of y-websocket edit one document, which the node keeps", { tags: "deep" }, async () => {
   const served = await serve({ types }, { types });
   const a = edit(served, "notes/a");
   const b = edit(served, "notes/a");
@@ -140,7 +140,7 @@ test(
   },
 );
 
-test("a token for reading sees everything and changes nothing", async () => {
+test("a token for reading sees everything and changes nothing", { tags: "deep" }, async () => {
   const served = await serve({ types }, { types });
   const writer = edit(served, "n");
   await expect.poll(() => writer.provider.synced).toBe(true);
@@ -180,7 +180,7 @@ test("what is no message of the protocol ends the connection, and no other", asy
   await expect.poll(() => late.read()).toBe("still here");
 });
 
-test("a group of another type is refused", async () => {
+test("a group of another type is refused", { tags: "deep" }, async () => {
   const served = await serve({ types }, { types });
   const body = { type: "gcounter", operations: [{ op: "increment" }] };
   await served.call("POST", "/v1/groups/n/operations", { body });

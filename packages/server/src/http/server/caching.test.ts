@@ -16,7 +16,7 @@ async function headersOf(url: string, init: RequestInit): Promise<Record<string,
   return Object.fromEntries(response.headers);
 }
 
-test("no route allows a shared cache to store its response, with or without a token", async () => {
+test("no route allows a shared cache to store its response, with or without a token", { tags: "deep" }, async () => {
   const storage = createGroupStore(memoryStorage());
   const { call, gateway } = await serve({ storage }, { storage });
   expect((await call("POST", "/v1/groups/a/operations", INCREMENT)).headers).toMatchObject(NOT_STORED);

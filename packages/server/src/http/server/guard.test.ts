@@ -40,7 +40,7 @@ test("answers for the names of the loopback address, and for its own pages", asy
   }
 });
 
-test("answers for hosts and origins that were allowed", async () => {
+test("answers for hosts and origins that were allowed", { tags: "deep" }, async () => {
   const { call } = await serve({ allowHosts: ["box.example:7475"], allowOrigins: ["https://app.example"] });
   const headers = { host: "box.example:7475", origin: "https://app.example" };
   const answer = await call("GET", "/v1/status", { headers });

@@ -108,7 +108,7 @@ async function read(response: IncomingMessage): Promise<string> {
   return code === "UNAUTHORIZED" || code === "FORBIDDEN" ? `${status} ${code}` : "allowed";
 }
 
-test("every route says what it needs, and refuses who has less", async () => {
+test("every route says what it needs, and refuses who has less", { tags: "deep" }, async () => {
   const { server, tokens, routes } = await served();
   expect(routes.length).toBeGreaterThan(20);
   const texts = new Map<string, string>();
@@ -207,7 +207,7 @@ test("tokens are made, listed without secrets, and revoked over HTTP", async () 
   }
 });
 
-test("streams and sockets end with a code when their token is revoked or expires", async () => {
+test("streams and sockets end with a code when their token is revoked or expires", { tags: "deep" }, async () => {
   const { server, tokens } = await served();
   const body = { type: "gcounter", operations: [{ op: "increment" }] };
   await server.call("POST", "/v1/groups/n/operations", { body, token: ADMIN });

@@ -69,31 +69,35 @@ describe("levelStorage", () => {
     }
   });
 
-  it("fails with LOCKED while another process has the directory open, and opens once that is killed", async () => {
-    // In plain JavaScript, on the engine itself: the lock is the engine's and holds against any program.
-    const script = `
+  it(
+    "fails with LOCKED while another process has the directory open, and opens once that is killed",
+    { tags: "deep" },
+    async () => {
+      // In plain JavaScript, on the engine itself: the lock is the engine's and holds against any program.
+      const script = `
       const { Level } = require("level");
       const db = new Level(process.argv[1]);
       db.open().then(() => { console.log("open"); setInterval(() => {}, 1000); });
     `;
-    await using backend = levelStorage(directory);
-    await backend.open();
-    await backend.write([{ op: "put", key: "a", value: Uint8Array.of(1) }], { sync: true });
-    await backend.close();
-    const child = spawn(process.execPath, ["-e", script, join(directory, "db")], {
-      cwd: import.meta.dirname,
-      stdio: ["ignore", "pipe", "inherit"],
-    });
-    try {
-      await once(child.stdout, "data");
-      await expect(backend.open()).rejects.toMatchObject({ code: "LOCKED", message: /stop the other process/ });
-    } finally {
-      child.kill("SIGKILL");
-      await once(child, "exit");
-    }
-    await backend.open();
-    expect(await backend.get("a")).toEqual(Uint8Array.of(1));
-  });
+      await using backend = levelStorage(directory);
+      await backend.open();
+      await backend.write([{ op: "put", key: "a", value: Uint8Array.of(1) }], { sync: true });
+      await backend.close();
+      const child = spawn(process.execPath, ["-e", script, join(directory, "db")], {
+        cwd: import.meta.dirname,
+        stdio: ["ignore", "pipe", "inherit"],
+      });
+      try {
+        await once(child.stdout, "data");
+        await expect(backend.open()).rejects.toMatchObject({ code: "LOCKED", message: /stop the other process/ });
+      } finally {
+        child.kill("SIGKILL");
+        await once(child, "exit");
+      }
+      await backend.open();
+      expect(await backend.get("a")).toEqual(Uint8Array.of(1));
+    },
+  );
 
   it("says what to do when the directory cannot be written", async () => {
     const file = join(directory, "file");

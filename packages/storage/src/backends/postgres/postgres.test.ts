@@ -1,3 +1,4 @@
+// @module-tag deep
 import { Client } from "pg";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { backendSuite } from "../../testing/backend-suite.ts";

@@ -120,7 +120,7 @@ describe("levelStorage on a log that has rotted", () => {
     }
   });
 
-  it("is damage for a check and a repair, and moved aside for the next one", async () => {
+  it("is damage for a check and a repair, and moved aside for the next one", { tags: "deep" }, async () => {
     await rotten();
     await using backend = levelStorage(directory);
     await backend.open();

@@ -74,21 +74,25 @@ async function overwrite(path: string, at: number, bytes: Uint8Array): Promise<v
 }
 
 describe("after a power cut", () => {
-  it("what was not synced ends where the first page is missing, and nobody is told of damage", async () => {
-    for (const log of logs) {
-      const { size } = await stat(join(killed, "db", log));
-      const from = log === logs[0] ? Math.ceil(syncedBytes / PAGE_BYTES) * PAGE_BYTES : 0;
-      for (let at = from; at < size; at += 2 * PAGE_BYTES) {
-        const zeros = new Uint8Array(Math.min(PAGE_BYTES, size - at));
-        const found = await after((database) => overwrite(join(database, log), at, zeros));
-        expect(found).toMatchObject({ others: 0, rotten: 0 });
-        expect(found).toHaveProperty(
-          "first",
-          expect.toSatisfy((first: number) => first >= SYNCED && first < WRITES),
-        );
+  it(
+    "what was not synced ends where the first page is missing, and nobody is told of damage",
+    { tags: "deep" },
+    async () => {
+      for (const log of logs) {
+        const { size } = await stat(join(killed, "db", log));
+        const from = log === logs[0] ? Math.ceil(syncedBytes / PAGE_BYTES) * PAGE_BYTES : 0;
+        for (let at = from; at < size; at += 2 * PAGE_BYTES) {
+          const zeros = new Uint8Array(Math.min(PAGE_BYTES, size - at));
+          const found = await after((database) => overwrite(join(database, log), at, zeros));
+          expect(found).toMatchObject({ others: 0, rotten: 0 });
+          expect(found).toHaveProperty(
+            "first",
+            expect.toSatisfy((first: number) => first >= SYNCED && first < WRITES),
+          );
+        }
       }
-    }
-  });
+    },
+  );
 
   it("a log that is cut short ends the next one, too", async () => {
     const [log = ""] = logs;

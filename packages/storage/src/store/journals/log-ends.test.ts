@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { LogEnds } from "./log-ends.ts";
 
 describe("the ends of logs", () => {
-  it("are what a Map would hold, however many there are and whatever was done to them", () => {
+  it("are what a Map would hold, however many there are and whatever was done to them", { tags: "deep" }, () => {
     const [ends, model] = [new LogEnds(), new Map<string, number>()];
     let state = 1;
     for (let step = 0; step < 40_000; step++) {

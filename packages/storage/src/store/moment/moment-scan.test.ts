@@ -116,7 +116,7 @@ test.each(["too much was replaced", "failed to read"])(
   },
 );
 
-test("a damaged group on a full disk is backed up as its repair would leave it", async () => {
+test("a damaged group on a full disk is backed up as its repair would leave it", { tags: "deep" }, async () => {
   const { store, backend } = await openStore();
   await fill(store);
   await backend.write([{ op: "put", key: recordKey(encodeGroupId(LAST), 0), value: new Uint8Array(40) }]);

@@ -149,7 +149,7 @@ describe("a large snapshot", () => {
     { what: "a damaged part of the older", place: 1, isMissing: false, seq: 2, aside: PARTS + 1 },
     { what: "a damaged record", place: "csg!0", isMissing: false, seq: 2, aside: 1 },
     { what: "a damaged copy of it", place: "ssg!110", isMissing: false, seq: 1, aside: PARTS + 1 },
-  ])("loses nothing with $what", async ({ place, isMissing, seq, aside }) => {
+  ])("loses nothing with $what", { tags: "deep" }, async ({ place, isMissing, seq, aside }) => {
     const { store, backend } = await twoGenerations();
     const key = typeof place === "string" ? place : await lastPartOf(backend, place);
     await backend.write([isMissing ? { op: "del", key } : { op: "put", key, value: NOISE.slice(0, 99) }]);
