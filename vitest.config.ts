@@ -86,9 +86,28 @@ const REAL = [
 
 /** Files that take turns as a whole. */
 const IN_TURN = [
+  // Further backends, releases and runtimes.
+  "packages/storage/src/backends/s3/s3.test.ts",
   "test/compatibility/clients.deep.test.ts",
   "test/compatibility/tables.deep.test.ts",
+  "test/newest-libp2p/node.deep.test.ts",
+  "test/package/newer-node.deep.test.ts",
   "test/smoke/smoke.deep.test.ts",
+  // The slowest scenarios, to keep CI short. Never the checkers, the runbook or the data of releases.
+  "examples/todo/src/todo.deep.test.ts",
+  "test/browser/dashboard.test.ts",
+  "test/browser/editors.deep.test.ts",
+  "test/browser/tutorial.deep.test.ts",
+  "test/daemon/cli.test.ts",
+  "test/daemon/daemon.test.ts",
+  "test/daemon/editors.deep.test.ts",
+  "test/daemon/invite.test.ts",
+  "test/docs/cli-page.deep.test.ts",
+  "test/docs/three-nodes.deep.test.ts",
+  "test/feeds/sql-mirror.deep.test.ts",
+  "test/package/packages.test.ts",
+  "test/processes/beyond-the-heap.deep.test.ts",
+  "test/users/small-heap.deep.test.ts",
 ];
 
 const ROOT = import.meta.dirname;

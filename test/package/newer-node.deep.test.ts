@@ -19,7 +19,7 @@ it.skipIf(newer === undefined || newer === "" || isBuiltin("node:sqlite"))(
       "store/kill",
     ].map((name) => `packages/storage/src/${name}.test.ts`);
     const args = [join(root, "node_modules", "vitest", "vitest.mjs"), "run", "--maxWorkers=1", "--no-color", ...files];
-    const env = { ...process.env, KILL_ROUNDS: "3" };
+    const env = { ...process.env, KILL_ROUNDS: "3", COPPICE_TEST_DEPTH: "full" };
     const { stdout } = await promisify(execFile)(newer ?? "", [...args, "-t", "sqlite|SQLite"], { cwd: root, env });
     const passed = Number(/Tests\s+(\d+) passed/.exec(stdout)?.[1]);
     expect(passed).toBeGreaterThan(60);
