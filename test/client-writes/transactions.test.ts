@@ -1,3 +1,4 @@
+// @module-tag deep
 // Transactions that meet an undo, a later write or a deletion, beyond the table of the exhaustive test.
 import { createClient, createMemoryNetwork, createNode, createUndoManager, pnCounter, saveState } from "coppice";
 import { checkRows, defineTable, openTable, transact, unchecked } from "coppice/collections";

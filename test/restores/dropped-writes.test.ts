@@ -1,3 +1,4 @@
+// @module-tag deep
 // What becomes of a member's writes that a restore drops.
 import { CLOCK_EPOCH_MS, gCounter } from "coppice";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, it } from "vitest";
 import { seeds } from "../../../../scripts/turns.mjs";
 import * as crdt from "../index.ts";

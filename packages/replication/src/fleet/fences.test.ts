@@ -1,3 +1,4 @@
+// @module-tag deep
 // A server appends nothing that it took from a client before another server accepted that client.
 import { yjsDoc } from "@coppice/crdt/yjs";
 import { encodeGroupId } from "@coppice/storage";

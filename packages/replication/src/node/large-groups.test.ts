@@ -1,3 +1,4 @@
+// @module-tag deep
 import { type GroupStorage, createGroupStore, memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { VersionVector } from "@coppice/crdt";

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { gCounter } from "@coppice/crdt";
 import { type Domains, createDomains } from "@coppice/storage";
 import { levelStorage } from "@coppice/storage/level";

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { NODE_SECRETS } from "@coppice/replication/internal";
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";

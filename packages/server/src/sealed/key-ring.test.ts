@@ -1,3 +1,4 @@
+// @module-tag deep
 import { createHash, hkdfSync } from "node:crypto";
 import { describe, expect, it, vi } from "vitest";
 import { defineTable, openTable, transact, unchecked } from "../collections/index.ts";

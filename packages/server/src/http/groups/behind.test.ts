@@ -1,3 +1,4 @@
+// @module-tag deep
 // Requests to a member that has missed the latest writes, and learns of them only by asking.
 import { builtinTypes, gCounter } from "@coppice/crdt";
 import { yjsDoc } from "@coppice/crdt/yjs";

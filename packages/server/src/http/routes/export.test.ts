@@ -1,3 +1,4 @@
+// @module-tag deep
 // Every way to back up a running node has all of its writes.
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

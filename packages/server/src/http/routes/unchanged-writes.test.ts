@@ -1,3 +1,4 @@
+// @module-tag deep
 // A request that changes nothing is answered when the value that it has found is acknowledged.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { request } from "node:http";
 import { builtinTypes, lwwMap } from "@coppice/crdt";
 import { yjsDoc } from "@coppice/crdt/yjs";

@@ -1,3 +1,4 @@
+// @module-tag deep
 import "fake-indexeddb/auto";
 import type { Level } from "level";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag deep
 // What can happen to the cache and to the bucket, other than through the backend.
 import { mkdtemp, readFile, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
