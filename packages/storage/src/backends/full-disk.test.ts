@@ -58,11 +58,15 @@ if (isBuiltin("node:sqlite")) places.push(["sqlite", () => mounted(sqliteStorage
 const value = crypto.getRandomValues(new Uint8Array(20_000));
 
 /** Writes until that fails, and returns the error. */
-async function fill(backend: StorageBackend, acknowledged: string[]): Promise<{ code: string; message: string }> {
+async function fill(
+  backend: StorageBackend,
+  acknowledged: string[],
+  syncs = true,
+): Promise<{ code: string; message: string }> {
   for (let writes = 0; writes < 1000; writes++) {
     const key = `k${acknowledged.length}`;
     try {
-      await backend.write([{ op: "put", key, value }], { sync: writes % 2 === 0 });
+      await backend.write([{ op: "put", key, value }], { sync: syncs && writes % 2 === 0 });
     } catch (error) {
       return error as { code: string; message: string };
     }
@@ -110,6 +114,22 @@ for (const [name, make] of places) {
           acknowledged.push(key);
         }
       }
+      await using after = place.afterCrash();
+      await after.open();
+      expect(await missing(after, acknowledged)).toEqual([]);
+    });
+
+    it.for(["crash", "close"])("a %s while it is full loses no unsynced write", async (end, test) => {
+      using place = make();
+      if (place === undefined) return test.skip("mounting a file system is not permitted");
+      await using backend = place.backend();
+      await backend.open();
+      const acknowledged: string[] = [];
+      // So little that the failed write is torn within its first record.
+      place.leave(48);
+      expect(await fill(backend, acknowledged, false)).toMatchObject({ code: "FULL" });
+      if (end === "close") await backend.close().catch((error) => expect(error).toMatchObject({ code: "FULL" }));
+      place.leave("much");
       await using after = place.afterCrash();
       await after.open();
       expect(await missing(after, acknowledged)).toEqual([]);

@@ -5,12 +5,15 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { levelStorage } from "../../backends/level/index.ts";
 import { withLevelLock } from "./level-lock.ts";
+import { BLOCK_BYTES } from "./log-file.ts";
 import { openWithLogs } from "./rotten-logs.ts";
 import { cutUnsyncedEnd } from "./unsynced-end.ts";
 
 const PAGE_BYTES = 4096;
 const SYNCED = 4;
 const WRITES = 14;
+/** The last write of the first log then crosses the end of its second block. */
+const VALUE_BYTES = 9400;
 
 let directory: string;
 let copies = 0;
@@ -19,6 +22,8 @@ let killed: string;
 let logs: readonly string[];
 /** Bytes of the first log that are synced. */
 let syncedBytes: number;
+/** Where each write ends. */
+const ends: { log: string; at: number }[] = [];
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "coppice-end-"));
@@ -28,8 +33,10 @@ beforeAll(async () => {
   await backend.open();
   let index = 0;
   const write = async (): Promise<void> => {
-    const op = { op: "put", key: `k${index + 10}`, value: randomBytes(9000) } as const;
+    const op = { op: "put", key: `k${index + 10}`, value: randomBytes(VALUE_BYTES) } as const;
     await backend.write([op], { sync: index++ < SYNCED });
+    const log = (await logsOf(running)).at(-1) ?? "";
+    ends.push({ log, at: (await stat(join(running, "db", log))).size });
   };
   while (index < SYNCED) await write();
   const [first = ""] = await logsOf(running);
@@ -67,6 +74,15 @@ async function after(damage: (database: string) => Promise<void>): Promise<objec
   return { first, others: isThere.slice(first).filter(Boolean).length, rotten: backend.rottenFiles.length };
 }
 
+/** Exactly the writes that end before a place, and no report of damage. */
+function allBefore(log: string, at: number): object {
+  return {
+    first: ends.filter((end) => end.log < log || (end.log === log && end.at <= at)).length,
+    others: 0,
+    rotten: 0,
+  };
+}
+
 async function overwrite(path: string, at: number, bytes: Uint8Array): Promise<void> {
   const file = await open(path, "r+");
   await file.write(bytes, 0, bytes.length, at);
@@ -84,11 +100,7 @@ describe("after a power cut", () => {
         for (let at = from; at < size; at += 2 * PAGE_BYTES) {
           const zeros = new Uint8Array(Math.min(PAGE_BYTES, size - at));
           const found = await after((database) => overwrite(join(database, log), at, zeros));
-          expect(found).toMatchObject({ others: 0, rotten: 0 });
-          expect(found).toHaveProperty(
-            "first",
-            expect.toSatisfy((first: number) => first >= SYNCED && first < WRITES),
-          );
+          expect(found).toEqual(allBefore(log, at));
         }
       }
     },
@@ -97,9 +109,9 @@ describe("after a power cut", () => {
   it("a log that is cut short ends the next one, too", async () => {
     const [log = ""] = logs;
     const { size } = await stat(join(killed, "db", log));
-    for (const bytes of [syncedBytes, syncedBytes + 5000, size - 1]) {
+    for (const bytes of [syncedBytes, syncedBytes + 5000, syncedBytes + 15_000, 2 * BLOCK_BYTES, size - 1]) {
       const found = await after((database) => truncate(join(database, log), bytes));
-      expect(found).toMatchObject({ others: 0, rotten: 0 });
+      expect.soft(found, `at ${bytes}`).toEqual(allBefore(log, bytes));
     }
   });
 
@@ -115,7 +127,17 @@ describe("after a power cut", () => {
   });
 
   it("all is there when no page is missing", async () => {
-    expect(await after(async () => undefined)).toMatchObject({ others: 0, rotten: 0 });
+    expect(await after(async () => undefined)).toEqual({ first: WRITES, others: 0, rotten: 0 });
+  });
+});
+
+describe("after a kill or a full disk", () => {
+  // Within the head of a record, right behind it, and before and behind the end of a block.
+  it.each([3, 7, 100, 9000])("a write that was torn after %i bytes takes no earlier one with it", async (bytes) => {
+    const [, log = ""] = logs;
+    for (const { at } of ends.filter((end) => end.log === log).slice(1, 4)) {
+      expect(await after((database) => truncate(join(database, log), at + bytes))).toEqual(allBefore(log, at));
+    }
   });
 });
 

@@ -2,6 +2,8 @@
  * The end of LevelDB's logs that was never synced, after a power cut. Any of its pages may be missing, and LevelDB would
  * drop what the missing ones held and go on behind them. Nobody was promised any of it, but what follows a gap is of no use
  * without what was there: the logs are cut off at the first gap, as if the power had gone then.
+ *
+ * A kill or a full disk can tear the last write, which looks the same. Every whole write before it was acknowledged, and stays.
  */
 import { type FileHandle, open, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
@@ -13,6 +15,7 @@ import { BLOCK_BYTES, blocksOf, endOfRecord, HEAD_BYTES, isRecord } from "./log-
 const WHOLE = 1;
 const FIRST = 2;
 const MIDDLE = 3;
+const LAST = 4;
 /** A write begins with the number of its first operation, and how many it has: 8 and 4 bytes, little-endian. */
 const WRITE_HEAD_BYTES = 12;
 /** What disks write at once. */
@@ -62,23 +65,28 @@ class WriteChain {
   #next: number | undefined;
   /** Undefined until a write has begun: the reading may start within one, whose data are no head. */
   #head: number[] | undefined;
-  /** Where the write began that is being read. */
-  #writeAt = 0;
 
-  /** Where a log ends or lacks something behind `synced`; "rot" where something is wrong that no power cut does. */
+  /** Where the last whole write before a gap ends, at least `synced`; "rot" where something is wrong that no power cut does. */
   async follow(path: string, synced: number): Promise<number | "rot" | undefined> {
     const file = await open(path);
     try {
       let start = await blockBefore(file, synced);
+      let wholeEnd = 0;
       for await (const block of blocksOf(file, start)) {
         for (let at = 0; at + HEAD_BYTES <= block.length; at = endOfRecord(block, at)) {
           // Turbopack miscompiles the update of a loop whose body ends with `return`.
           if (!isRecord(block, at)) {
             if (isPadding(block, at)) break;
             if (start + at < synced || !isMissing(block, at)) return "rot";
-            return Math.max(synced, Math.min(this.#writeAt, start + at));
+            return Math.max(synced, wholeEnd);
           }
-          if (!this.#isNext(block, at, start + at) && this.#writeAt >= synced) return this.#writeAt;
+          const end = endOfRecord(block, at);
+          const type = block[at + HEAD_BYTES - 1];
+          if (type === WHOLE || type === FIRST) this.#head = [];
+          this.#head?.push(...block.subarray(at + HEAD_BYTES, end).subarray(0, WRITE_HEAD_BYTES - this.#head.length));
+          if (type !== WHOLE && type !== LAST) continue;
+          if (!this.#endWrite() && wholeEnd >= synced) return wholeEnd;
+          wholeEnd = start + end;
         }
         start += block.length;
       }
@@ -88,16 +96,9 @@ class WriteChain {
     }
   }
 
-  /** Whether a record continues what came before it. */
-  #isNext(block: Uint8Array, at: number, place: number): boolean {
-    const type = block[at + HEAD_BYTES - 1];
-    if (type === WHOLE || type === FIRST) {
-      this.#head = [];
-      this.#writeAt = place;
-    } else if (this.#head === undefined || this.#head.length === WRITE_HEAD_BYTES) return true;
-    const data = block.subarray(at + HEAD_BYTES, endOfRecord(block, at));
-    this.#head.push(...data.subarray(0, WRITE_HEAD_BYTES - this.#head.length));
-    if (this.#head.length < WRITE_HEAD_BYTES) return true;
+  /** Counts a write that is whole. Returns whether it continues the one before it. */
+  #endWrite(): boolean {
+    if (this.#head?.length !== WRITE_HEAD_BYTES) return true;
     const view = new DataView(Uint8Array.from(this.#head).buffer);
     const first = view.getUint32(0, true) + 2 ** 32 * view.getUint32(4, true);
     const isNext = this.#next === undefined || first === this.#next;
