@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { chmodSync, existsSync } from "node:fs";
+import { chmodSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFailed, onTestFinished, test } from "vitest";
 import { firstSeed, isDue } from "../../scripts/turns.mjs";
@@ -32,6 +32,9 @@ function run(command: string, seed: number): Promise<{ status: unknown; output: 
 /** Runs a round, in which each of `faults` must happen. */
 async function expectToHold(name: string, flags: string, faults: readonly string[] = []): Promise<void> {
   const { status, output } = await run(`${name} ${flags}`, firstSeed());
+  // A seed does not repeat the timing, and the round's folder goes with the test.
+  const kept = /^kept: (.+)$/m.exec(output)?.[1];
+  if (kept !== undefined) console.error(readFileSync(join(kept, "log.txt"), "utf8"));
   expect(output).toMatch(/^0 violations$/m);
   expect(status).toBe(0);
   for (const fault of faults) expect(output).toMatch(new RegExp(`^faults:.* ${fault} \\d`, "m"));
