@@ -128,7 +128,8 @@ for (const [name, make] of places) {
       // So little that the failed write is torn within its first record.
       place.leave(48);
       expect(await fill(backend, acknowledged, false)).toMatchObject({ code: "FULL" });
-      if (end === "close") await backend.close().catch((error) => expect(error).toMatchObject({ code: "FULL" }));
+      // The next test checks how closing may fail.
+      if (end === "close") await backend.close().catch(() => undefined);
       place.leave("much");
       await using after = place.afterCrash();
       await after.open();
