@@ -5,7 +5,7 @@ import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, test } from "vitest";
 import type { NodeOptions } from "../node/node-options.ts";
 import { Application } from "./clients.test-support.ts";
-import { Line } from "./line.test-support.ts";
+import { Line, NO_REDIALS } from "./line.test-support.ts";
 
 const ID = ["notes", "large"];
 const BYTES = 600_000;
@@ -87,7 +87,7 @@ test.for(["client", "member"])("synced ends when a %s closes the replica during 
 
 describe("a download whose link breaks", () => {
   test("continues on each new link while the group is edited on both sides", async () => {
-    await using app = new Application();
+    await using app = new Application(NO_REDIALS);
     const { line, own, opening, broken, dial } = await setUp(app, { limits: { stepBytesMax: 50_000 } });
     line.cutAfter = 150_000;
     const copy = await opening();
@@ -104,7 +104,7 @@ describe("a download whose link breaks", () => {
   });
 
   test("continues after the server's restart if the group is unchanged", async () => {
-    await using app = new Application();
+    await using app = new Application(NO_REDIALS);
     const { line, serve, opening, broken, dial } = await setUp(app);
     line.cutAfter = 400_000;
     const copy = await opening();
@@ -117,7 +117,7 @@ describe("a download whose link breaks", () => {
   });
 
   test("restarts if the group has changed and its message exceeds resumeBytesMax", async () => {
-    await using app = new Application();
+    await using app = new Application(NO_REDIALS);
     const { line, own, opening, broken, dial } = await setUp(app, { limits: { resumeBytesMax: BYTES / 2 } });
     line.cutAfter = 400_000;
     const copy = await opening();
@@ -131,7 +131,7 @@ describe("a download whose link breaks", () => {
   });
 
   test("does not continue once the user has lost the permission to read", async () => {
-    await using app = new Application();
+    await using app = new Application(NO_REDIALS);
     const { line, opening, broken, dial } = await setUp(app);
     line.cutAfter = 400_000;
     const copy = await opening();
@@ -144,7 +144,7 @@ describe("a download whose link breaks", () => {
   });
 
   test("does not deliver the content of a group that was deleted meanwhile", async () => {
-    await using app = new Application();
+    await using app = new Application(NO_REDIALS);
     const { line, server, client, opening, broken, dial } = await setUp(app);
     line.cutAfter = 400_000;
     await opening();
@@ -166,7 +166,7 @@ test.concurrent.for([
   "synced() of a %s waits for the next link if one breaks after %i fragments",
   { tags: "deep" },
   async ([role, fragments], { expect }) => {
-    await using app = new Application();
+    await using app = new Application(NO_REDIALS);
     const line = new Line();
     const door = role === "client" ? "server-clients" : "server";
     const transport = line.wrap(app.network.transport(door));

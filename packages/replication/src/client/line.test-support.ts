@@ -3,6 +3,9 @@ import { decodeAnyMessage } from "../core/wire/member-codec.ts";
 import type { Message } from "../core/wire/messages.ts";
 import type { Link, Transport } from "../transport.ts";
 
+/** For a test that acts while a link is down, and then dials. A redial could end that moment before the test has seen it. */
+export const NO_REDIALS = { redialMs: [1e9, 1e9] } as const;
+
 function messagesOf(frame: Uint8Array): Message[] {
   return unpackFrame(frame).flatMap((bytes) => decodeAnyMessage(bytes) ?? []);
 }

@@ -2,7 +2,7 @@
 import { lwwMap } from "@coppice/crdt";
 import { describe, expect, test } from "vitest";
 import { Application } from "./clients.test-support.ts";
-import { Line } from "./line.test-support.ts";
+import { Line, NO_REDIALS } from "./line.test-support.ts";
 
 const BYTES = 900_000;
 const map = lwwMap<string>();
@@ -39,7 +39,7 @@ async function setUp(app: Application, way: string, credential?: () => string) {
 
 describe.for(["between members", "to a client", "from a client"])("a large write %s", (way) => {
   test("crosses the line once although the link breaks", { tags: "deep" }, async () => {
-    await using app = new Application();
+    await using app = new Application(NO_REDIALS);
     const { line, ann, dial, photos } = await setUp(app, way);
     line.cutAfter = 0.4 * BYTES;
     await photos.set("large", BYTES);
