@@ -3,7 +3,7 @@ import { lwwMap } from "@coppice/crdt";
 import { expect, test } from "vitest";
 import type { NodeOptions } from "../node/node-options.ts";
 import { Application } from "./clients.test-support.ts";
-import { Line } from "./line.test-support.ts";
+import { Line, NO_REDIALS } from "./line.test-support.ts";
 
 const BYTES = 600_000;
 const notes = lwwMap<string>();
@@ -36,17 +36,47 @@ test.for([[["a"]], [["a", "b"]]])(
   "the uploads of %j continue on each new link",
   { tags: "deep" },
   async ([ids = []]) => {
-    await using app = new Application();
+    await using app = new Application(NO_REDIALS);
     const { line, server, hasAll, tryOnce } = await setUp(app, ids);
     for (let links = 0; links < 5 * ids.length && !hasAll(); links++) await tryOnce();
     await expect.poll(hasAll, POLL).toBe(true);
     for (const id of ids) expect((await server.open([id], notes)).value()).toEqual({ large: id.repeat(BYTES) });
     expect(line.cuts).toBeGreaterThanOrEqual(3);
+    // The link that completes the first write breaks before its acknowledgement.
+    expect(line.bytes).toBeLessThan(1.01 * BYTES * ids.length);
   },
 );
 
+test.for([
+  ["new", "unchanged"],
+  ["new", "edited"],
+  ["older", "unchanged"],
+  ["older", "edited"],
+])("a write whose acknowledgement is lost is uploaded once, if its %s group is %s meanwhile", async ([age, change]) => {
+  await using app = new Application(NO_REDIALS);
+  const { line, server, client, dial } = await setUp(app, []);
+  app.grant("ann", ["a"], "write");
+  await dial();
+  const own = await client.open(["a"], notes);
+  const set = (key: string, bytes: number) =>
+    own.mutate((map) => map.set(key, "a".repeat(bytes)), { ack: { replicas: 1 }, timeoutMs: 60_000 });
+  if (age === "older") await set("first", 1);
+  // With the last fragment.
+  line.cutAfter = BYTES;
+  const large = set("large", BYTES);
+  await expect.poll(() => [line.cuts, client.peers().length], POLL).toEqual([1, 0]);
+  const later = change === "edited" && set("later", 1);
+  line.cutAfter = Infinity;
+  await dial();
+  await large;
+  await later;
+  await set("last", 1);
+  expect((await server.open(["a"], notes)).value()).toEqual(own.value());
+  expect(line.bytes).toBeLessThan(1.01 * BYTES);
+});
+
 test("an upload restarts if its part exceeds resumeBytesMax", async () => {
-  await using app = new Application();
+  await using app = new Application(NO_REDIALS);
   const { line, hasAll, dial, tryOnce } = await setUp(app, ["a"], { limits: { resumeBytesMax: BYTES / 2 } });
   await tryOnce();
   [line.bytes, line.cutAfter] = [0, Infinity];
@@ -56,7 +86,7 @@ test("an upload restarts if its part exceeds resumeBytesMax", async () => {
 });
 
 test("an upload does not continue once the user has lost the permission to write", async () => {
-  await using app = new Application();
+  await using app = new Application(NO_REDIALS);
   const { line, server, client, dial, tryOnce } = await setUp(app, ["a"]);
   await tryOnce();
   app.grant("ann", ["a"], "read");

@@ -600,7 +600,7 @@ export class OwnWrites {
   /** A sum has shown that the server has the same events. */
   onEqual(group: Group): void {
     if (!this.uploads.isAnswered(group) && !this.#lost.isOpen(group) && group.vector.size > 0)
-      this.uploads.answered(group, new VersionVector(), true);
+      this.uploads.foundEqual(group);
   }
 
   /** Returns false if the answer must be ignored, because the retained runs are still being read. */

@@ -27,6 +27,11 @@ export class ResumableRuns {
     if (this.#held.size < RESUMED_MAX) this.#held.set(id, fragments);
   }
 
+  /** Whether the upload of a large run has begun, on any link. */
+  hasBegun(run: Run): boolean {
+    return this.#messages.has(run);
+  }
+
   /** Returns the message to queue for a bundle: `encoded`, or the one that an earlier link has begun. */
   messageOf(server: Peer, bundle: Bundle, encoded: Uint8Array): Uint8Array {
     if (encoded.length <= server.fragmentBytes || !server.features.has("resume")) return encoded;

@@ -136,6 +136,12 @@ export class Uploads {
     this.acknowledged(group);
   }
 
+  /** An equal sum acknowledges nothing, so the runs are sent again. For a large one, asking the server is cheaper. */
+  foundEqual(group: Group): void {
+    if (group.engine?.unacknowledged.runs.some(({ bytes }) => bytes.length > RUN_BYTES_MAX)) this.resume(group);
+    else this.answered(group, new VersionVector(), true);
+  }
+
   /** A server that lacked events passes some of them on, so the own runs that follow those need not wait for an answer. */
   pushed(group: Group, message: Events): void {
     const upload = this.#of(group);
@@ -206,6 +212,8 @@ export class Uploads {
       !isBlind(group, this.#core.notes.in(group)) &&
       engine.unacknowledged.runs[0]?.actor === engine.issued?.actor &&
       confirmedVector(engine).total() === 0 &&
+      // It may have arrived, and only its acknowledgement was lost.
+      !engine.unacknowledged.runs.some((run) => this.resumable.hasBegun(run)) &&
       !(engine.isDocument && (engine.unacknowledged.runs.length > WINDOW_RUNS || mayBeMostlyDeleted(engine)));
     const upload = begun ?? (isFirst() ? this.#begin(group, false) : undefined);
     if (upload === undefined) {
