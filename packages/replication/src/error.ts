@@ -67,3 +67,8 @@ export function checkFunction(fn: unknown, method: string): void {
   if (typeof fn !== "function")
     throw new TypeError(`${method} takes a function, not ${fn === null ? "null" : typeof fn}`);
 }
+
+/** What a daemon says once it knows of its removal. */
+export function describeRemoval(self: string, by: string): string {
+  return `this node was removed from its cluster, as ${by} reports, so it takes no writes; it keeps its data, and rejoins after "coppice members add ${self}" on a member`;
+}

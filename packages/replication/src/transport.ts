@@ -110,6 +110,10 @@ export interface Transport {
   readonly bans?:
     | {
         isBanned?(peer: PeerId): boolean;
+        /** The peers about which there is a decision. */
+        entries?(): readonly { readonly peer: PeerId }[];
+        /** The member that has said that this node was removed, until it is admitted again. */
+        readonly removedBy?: PeerId | undefined;
         onChange(fn: () => void): () => void;
         /** The node sets this property if it exists. Called when this device leaves its members, or returns after a removal. */
         onDiscard?: (() => void) | undefined;

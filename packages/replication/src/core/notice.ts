@@ -45,6 +45,7 @@ export const NOTICE_CODES: readonly string[] = [
   "MANY_ACTORS",
   "MEMBERS_CHANGED",
   "MEMBER_MISSING",
+  "MEMBER_REMOVED",
   "MEMORY_SHORT",
   "MOVED_ASIDE",
   "NOT_ADMITTED",

@@ -34,8 +34,8 @@ export interface Admission {
    * stored.
    */
   redeem(peer: PeerId, invite: Uint8Array): Promise<boolean>;
-  /** Whether unknown peers may connect to get an answer although no invite is open. */
-  isListening?(): boolean;
+  /** Whether a peer that is not admitted may connect to get an answer although no invite is open. */
+  isListening?(peer?: PeerId): boolean;
   /**
    * Replaces `redeem` for a peer that uses `AdmittingTransport.greet`. Resolves to the answer, which is not empty, or to
    * undefined for a refusal. If it rejects, the connection is reset.
@@ -91,6 +91,8 @@ export interface Attachment {
   started(): void;
   /** Called for each established link. */
   linkUp(link: Link): void;
+  /** Called when a link has ended. */
+  linkDown?(link: Link): void;
   /** What a linked peer has passed to `share`, without the addresses that are invalid or of no use on this machine. */
   heard?(link: Link, peers: readonly PeerAddresses[]): void;
   /** What a linked peer has passed to `send`. */

@@ -69,7 +69,7 @@ export class Reception {
 
   /** Whether an unknown peer may connect, to present an invite. */
   letsIn(peer: PeerId): boolean {
-    if (!this.#admission.isOpen() && this.#admission.isListening?.() !== true) return false;
+    if (!this.#admission.isOpen() && this.#admission.isListening?.(peer) !== true) return false;
     if (!this.#guests.has(peer) && this.#guests.size >= GUESTS_MAX) return false;
     this.#guests.add(peer);
     // Should it never get to be a connection.

@@ -376,6 +376,7 @@ export class LinkTransport implements Transport {
     // The side with the smaller id has a link before the other has checked its passes, so its dial does not fail.
     if (reason === "rejected") dialler.onRejected(link);
     dialler.onDown(link);
+    this.#attachment?.linkDown?.(link);
     introducer?.changed();
   }
 

@@ -63,6 +63,15 @@ export interface PairedDevice {
   readonly refusesThisDevice?: true;
 }
 
+/** The latest decision about a daemon itself that it has heard of. */
+export interface OwnStanding {
+  /** See `RollEntry`. */
+  readonly at: number;
+  /** The member that has reported a removal. */
+  readonly removedBy?: string;
+  readonly isBanned?: boolean;
+}
+
 /** As JSON: `admission.json` in the data directory of a daemon, or the secret `pairing` of a program. */
 export interface AdmissionRecord {
   readonly version: 1;
@@ -73,6 +82,8 @@ export interface AdmissionRecord {
   readonly removed?: readonly RemovedPeer[];
   /** Only in the file of a daemon: when the last of its invites expires, used and revoked ones included. */
   readonly answersUntil?: number;
+  /** Only there, too. */
+  readonly standing?: OwnStanding | undefined;
   /** This and the following are only in the secret of a program. */
   readonly devices?: readonly PairedDevice[];
   /** See `AdmissionRoll`. */

@@ -3,6 +3,7 @@ import type { AdmissionRecord, AdmittedPeer, InviteInfo } from "./admission-reco
 import { AdmissionStore } from "./admission-store.ts";
 import { DaemonRoll } from "./daemon-roll.ts";
 import { decodeGreeting, encodeGreeting, explainRefusal, ownEntryIn } from "./greeting.ts";
+import { RemovalWatch } from "./removal-watch.ts";
 import type { Trust } from "./roll.ts";
 
 /** The store of a daemon. It forwards vouchers but accepts none, and never discards its roll, which is the operator's. */
@@ -11,18 +12,26 @@ export class DaemonAdmission extends AdmissionStore {
   #answersUntil: number;
 
   constructor(record: AdmissionRecord, write: (record: AdmissionRecord) => Promise<void>, trust?: Trust) {
-    super(record, (changed) => write({ ...changed, answersUntil: this.#answersUntil }), trust, DaemonRoll);
+    super(
+      record,
+      (changed) => write({ ...changed, answersUntil: this.#answersUntil, standing: this.roll.standing }),
+      trust,
+      DaemonRoll,
+    );
     this.#answersUntil = record.answersUntil ?? 0;
+    this.roll.standing = record.standing;
   }
 
-  async attach({ self }: AdmittingTransport): Promise<Attachment> {
-    this.roll.self = self;
-    return { started: () => undefined, linkUp: () => undefined, detach: () => this.saved() };
+  async attach(transport: AdmittingTransport): Promise<Attachment> {
+    this.roll.self = transport.self;
+    return new RemovalWatch(transport, this.roll, () => this.saved());
   }
 
   /** A used or revoked invite gets an answer until it expires: to hang up would look like a broken connection. */
-  override isListening(): boolean {
-    return super.isListening() && (Date.now() < this.#answersUntil || this.invites().length > 0);
+  override isListening(peer = ""): boolean {
+    // A removed member may ask why it is refused.
+    const isKnown = this.roll.isRemoved(peer);
+    return super.isListening() && (isKnown || Date.now() < this.#answersUntil || this.invites().length > 0);
   }
 
   override invite(label: string, expiresAt: number): ReturnType<AdmissionStore["invite"]> {

@@ -1,4 +1,5 @@
 import type { Introductions } from "../admission-types.ts";
+import type { OwnStanding } from "./admission-record.ts";
 import type { Entry } from "./entry.ts";
 import { AdmissionRoll, remember } from "./roll.ts";
 
@@ -15,6 +16,34 @@ export class DaemonRoll extends AdmissionRoll {
   #reporter: Reporter | undefined;
   /** What was reported while the node was starting: it is reported again only when it changes. */
   readonly #early = new Map<string, Introductions>();
+
+  standing: OwnStanding | undefined;
+
+  /** The word of a member that was itself removed does not count. */
+  override get removedBy(): string | undefined {
+    const by = this.standing?.removedBy;
+    return by === undefined || this.isRemoved(by) ? undefined : by;
+  }
+
+  /** A member says that this node was removed. Returns whether that is news: the member may have missed a later admission. */
+  takeRemoval(by: string, bannedAt: number | undefined): boolean {
+    const known = this.standing?.at ?? 0;
+    const at = bannedAt ?? known;
+    if (this.removedBy !== undefined || !(at >= known)) return false;
+    this.#stand({ at, removedBy: by, isBanned: bannedAt !== undefined });
+    return true;
+  }
+
+  /** A link disproves a removal, unless its peer may not have heard of the ban. */
+  linked(peer: string): void {
+    const { at = 0, removedBy, isBanned } = this.standing ?? {};
+    if (removedBy !== undefined && (peer === removedBy || isBanned !== true)) this.#stand({ at });
+  }
+
+  #stand(standing: OwnStanding): void {
+    this.standing = standing;
+    this.changed();
+  }
 
   get takesIntroductions(): boolean {
     return this.trust.takesIntroductions ?? true;
@@ -34,6 +63,8 @@ export class DaemonRoll extends AdmissionRoll {
 
   override introduce(by: string, told: Introductions): void {
     if (this.isBanned(by)) return;
+    // A first admission overrules no removal, so it is not worth a write.
+    if (told.own?.isRemoved === false && told.own.at > (this.standing?.at ?? 1)) this.#stand({ at: told.own.at });
     super.introduce(by, this.takesIntroductions ? told : { ...told, members: [] });
     if (this.#reporter === undefined) this.#early.set(by, told);
     else this.#reporter.hear(by, told);

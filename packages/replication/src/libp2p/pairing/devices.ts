@@ -8,15 +8,13 @@ import type { AdmittingTransport, Attachment, PeerAddresses } from "../admission
 import { type AdmissionRecord, EMPTY_ADMISSION, type PairedDevice, parseAdmission } from "./admission-record.ts";
 import { AdmissionStore } from "./admission-store.ts";
 import { labelOf, removalsAfter } from "./entry.ts";
-import { decodeGreeting, encodeGreeting } from "./greeting.ts";
 import { Handshake } from "./handshake.ts";
+import { Refusals } from "./refusals.ts";
 import { createSigningKey } from "./vouchers.ts";
 
 const SECRET = "pairing";
 /** How long a device that leaves waits for a confirmation. */
 const LEAVE_MS_MAX = 10_000;
-/** Vouchers follow only every so many refusals, because a removed device is refused for good. */
-const REFUSALS_PER_GREETING = 4;
 /** As many as a hello holds. */
 const ADDRESSES_KEPT = 16;
 
@@ -27,9 +25,7 @@ export class Devices implements Attachment {
   readonly handshake: Handshake;
   /** Set by `directMessages`. */
   declare received?: (link: Link, message: Uint8Array) => void;
-  readonly #refusals = new Map<PeerId, number>();
-  /** The peers that have answered that this device was removed, each with this device's passes at that time. */
-  readonly #refusers = new Map<PeerId, string | undefined>();
+  readonly #refusals: Refusals;
   #isCopy: boolean | undefined;
   readonly #devices: Map<PeerId, PairedDevice>;
   readonly #detached = new AbortController();
@@ -56,6 +52,7 @@ export class Devices implements Attachment {
     this.handshake = new Handshake(this.store, transport);
     const { roll } = this.store;
     roll.self = transport.self;
+    this.#refusals = new Refusals(transport, roll, this.signal);
     roll.onChange(() => this.#followRoll());
   }
 
@@ -164,10 +161,7 @@ export class Devices implements Attachment {
   }
 
   refused(peer: PeerId, address: string): void {
-    const count = this.#refusals.get(peer) ?? 0;
-    if (!this.admits(peer)) return;
-    this.#refusals.set(peer, count + 1);
-    if (count % REFUSALS_PER_GREETING > 0) return;
+    if (!this.admits(peer) || !this.#refusals.add(peer)) return;
     // The dialler reports the refusal, and tries again.
     this.#showVouchers(peer, [address]).catch(() => undefined);
   }
@@ -175,27 +169,26 @@ export class Devices implements Attachment {
   async #showVouchers(peer: PeerId, addresses: readonly string[]): Promise<void> {
     const { roll } = this.store;
     const { passes } = roll;
-    const invitation = { addresses, invite: new Uint8Array(0), isAnswered: true };
-    const answer = await this.transport.greet?.(invitation, encodeGreeting(roll, peer, { asksWhy: true }), this.signal);
+    const answer = await this.#refusals.ask(peer, addresses);
     // This device may have returned meanwhile.
     if (answer === undefined || passes !== roll.passes) return;
-    if (decodeGreeting(answer).isRemoved !== true) return this.transport.keep(peer, addresses);
+    if (answer.isRemoved !== true) return this.transport.keep(peer, addresses);
     const isNews = !this.list().some(({ refusesThisDevice }) => refusesThisDevice);
-    this.#refusers.set(peer, passes);
+    this.store.roll.refusers.set(peer, passes);
     const message = `${peer} refuses this device, which was removed; to replicate again, join with a new code of a paired device`;
     if (isNews) this.transport.notice("DEVICE_REMOVED", message);
   }
 
   isRefusedBy(peer: PeerId): boolean {
-    return this.#refusers.has(peer);
+    return this.store.roll.refusers.has(peer);
   }
 
   /** After this device has returned, the peers that refused it must not wait for the long pause between dials. */
   #dialRefusers(): void {
-    for (const [peer, passes] of this.#refusers) {
+    for (const [peer, passes] of this.store.roll.refusers) {
       if (passes === this.store.roll.passes) continue;
-      this.#refusers.delete(peer);
-      this.#refusals.delete(peer);
+      this.store.roll.refusers.delete(peer);
+      this.#refusals.forget(peer);
       if (this.admits(peer)) this.transport.keep(peer, this.#devices.get(peer)?.addresses ?? []);
     }
   }
@@ -208,8 +201,8 @@ export class Devices implements Attachment {
   linkUp(link: Link): void {
     const { peer, addresses } = link;
     if (!this.admits(peer)) return;
-    this.#refusers.delete(peer);
-    this.#refusals.delete(peer);
+    this.store.roll.refusers.delete(peer);
+    this.#refusals.forget(peer);
     this.store.roll.enlist(peer);
     if (!this.#greeted.has(link)) this.transport.share(link, this.list());
     this.#greeted.add(link);

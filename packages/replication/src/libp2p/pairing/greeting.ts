@@ -19,6 +19,8 @@ export interface Greeting {
   readonly asksWhy?: boolean;
   /** The host refuses the device because of a removal. The roll is then empty. */
   readonly isRemoved?: boolean;
+  /** The `at` of that removal, if it is a ban. Releases up to 0.4.0 omit it. */
+  readonly bannedAt?: number | undefined;
 }
 
 export function encodeGreeting(roll: AdmissionRoll, to: string, more?: Omit<Greeting, "roll">): Uint8Array {
@@ -38,10 +40,12 @@ export function ownEntryIn(told: Greeting | undefined, sender: string): Entry | 
 /** The answer to a refused device, if the reason is a removal that the device has not undone elsewhere. */
 export function explainRefusal(roll: AdmissionRoll, peer: string, told: Greeting): Uint8Array | undefined {
   const undone = ownEntryIn(told, peer)?.removals ?? [];
-  const { isRemoved = false, removals, at = 0 } = roll.get(peer) ?? {};
+  const { isRemoved = false, isBanned, removals, at = 0 } = roll.get(peer) ?? {};
   const hasReturned = (ownEntryIn(told, peer)?.at ?? 0) > at && (removals ?? []).every((id) => undone.includes(id));
   const isOut = (isRemoved || roll.isFormerCopy(peer, told.passes)) && !hasReturned;
-  return isOut && told.asksWhy === true ? encodeJson({ roll: [], isRemoved: true }) : undefined;
+  return isOut && told.asksWhy === true
+    ? encodeJson({ roll: [], isRemoved: true, bannedAt: isBanned && at })
+    : undefined;
 }
 
 /** Throws for a malformed greeting. */

@@ -8,7 +8,7 @@ const HOST = `12D3KooW${"H".repeat(44)}`;
 const ANN = `12D3KooW${"A".repeat(44)}`;
 const BOB = `12D3KooW${"B".repeat(44)}`;
 
-function roll(trust: Partial<Trust> = {}, entries: readonly StoredEntry[] = []): AdmissionRoll {
+function roll(trust: Partial<Trust> = {}, entries: readonly StoredEntry[] = []): DaemonRoll {
   return new DaemonRoll(entries, { takesIntroductions: true, isNewcomer: false, ...trust }, async () => {});
 }
 
@@ -149,4 +149,19 @@ test("entries travel in bounded parts without local fields, and malformed ones a
     { vouchers: [{}] },
   ];
   for (const fields of wrong) expect(() => parseEntries([{ ...long, ...fields }])).toThrow(TypeError);
+});
+
+test("a daemon counts as removed by the latest decision that it has heard of", () => {
+  const known = roll();
+  const admit = (at: number) => known.introduce(BOB, { roll: [], members: [], own: entry(HOST, at) });
+  expect(known.takeRemoval(ANN, 50)).toBe(true);
+  // This member has not heard of the ban.
+  known.linked(BOB);
+  admit(1);
+  expect(known.removedBy).toBe(ANN);
+  admit(51);
+  expect([known.takeRemoval(ANN, 50), known.removedBy]).toEqual([false, undefined]);
+  expect(known.takeRemoval(ANN, 60)).toBe(true);
+  known.decide(ANN, true, "", true);
+  expect(known.removedBy).toBeUndefined();
 });

@@ -63,6 +63,8 @@ export class AdmissionRoll implements Roll {
   onLeft: (() => void) | undefined;
   /** The peers of a discarded roll. They are refused until they have an entry again, and no member is notified. */
   readonly discarded: Set<string> = new Set();
+  /** The peers that have answered that this device was removed, each with this device's passes at that time. */
+  readonly refusers: Map<string, string | undefined> = new Map();
   declare trust: Trust;
   readonly #entries = new Map<string, StoredEntry>();
   readonly #named = new Map<string, string>();
@@ -74,6 +76,12 @@ export class AdmissionRoll implements Roll {
     for (const entry of entries) this.#entries.set(entry.peer, entry);
     this.trust = trust;
     this.#save = save;
+  }
+
+  /** See `Transport.bans`. */
+  get removedBy(): string | undefined {
+    for (const peer of this.refusers.keys()) if (this.admits(peer)) return peer;
+    return undefined;
   }
 
   get(peer: string): StoredEntry | undefined {
@@ -236,7 +244,11 @@ export class AdmissionRoll implements Roll {
     const before = this.entries();
     for (const told of news) this.#merge(by, told);
     for (const entry of new Set([...before, ...this.entries()])) if (entry.isRemoved) this.#uphold(entry);
-    // It counts at once: should it not be stored, members tell it again after a restart.
+    this.changed();
+  }
+
+  /** What a member has told counts at once: should it not be stored, members tell it again after a restart. */
+  protected changed(): void {
     this.decided();
     void this.#save().catch(() => undefined);
   }
