@@ -89,3 +89,5 @@ export type { ListGroupsOptions, ListedGroup } from "./member/stored-groups.ts";
 export type { Feed, FeedChange, FeedStatus, FeedSweep, FeedUser, FeedVersion } from "./node/feed.ts";
 export type { DeliverOptions } from "./member/deliver.ts";
 export type { LeaveOptions, LeaveReport } from "./member/leave.ts";
+export type { CaughtUpOptions, CaughtUpProgress } from "./member/caught-up.ts";
+export type { MemberPhase } from "./core/membership/membership.ts";

@@ -108,6 +108,11 @@ class Internals {
     return this.#role.driver.isClient;
   }
 
+  /** See {@link Role.isBehind}. */
+  get isBehind(): boolean {
+    return this.#role.isBehind?.() === true;
+  }
+
   /** Gives the node the code of a type, as the option `types` does. */
   register(type: AnyCrdtType): void {
     this.#open.driver.core.register(type);
@@ -216,3 +221,4 @@ export { keepBodies, readAgain } from "./websocket/read-again.ts";
 export { checkServer, divert, loopbackHosts } from "./websocket/shared-server.ts";
 export { writeFramed } from "./websocket/write-framed.ts";
 export { STALLED_MS } from "./member/drain.ts";
+export { isStoredCopying } from "./member/stored-members.ts";

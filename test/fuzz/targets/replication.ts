@@ -49,6 +49,16 @@ const RARE: readonly Message[] = [
   { kind: "broadcast", key: "sa!", origin: "n1", clock: 7, message: Uint8Array.of(1, 2) },
   { kind: "outside", approach: "pairs" },
   {
+    kind: "status",
+    isQuestion: true,
+    phase: "copying",
+    storage: "sound",
+    expected: 300,
+    hops: 1,
+    members: 3,
+    domains: [["orders", 77]],
+  },
+  {
     kind: "standings",
     isReply: false,
     isTransient: true,

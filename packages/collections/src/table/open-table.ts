@@ -480,6 +480,8 @@ export class OpenTable {
 
   async drop(options: SignalOptions = {}): Promise<void> {
     const store = this.#store;
+    // Partitions that have not arrived would stay.
+    if (store.definition.isPartitionedByKey && internalsOf(store.node).isBehind) await store.synced(options.signal);
     await Promise.all([...store.groups].map((group) => store.node.delete(group.id, options)));
   }
 

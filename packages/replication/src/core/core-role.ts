@@ -7,10 +7,12 @@ import type { FreshRun } from "./group/changes.ts";
 import type { GroupEngine } from "./group/engine.ts";
 import type { CommitRole } from "./lifecycle/commit-contents.ts";
 import type { TableRole } from "./lifecycle/group-table.ts";
+import type { Topic } from "./peers/relay.ts";
 import type { Router } from "./peers/router.ts";
 import type { AwaitedRestores } from "./sync/awaited-restores.ts";
 import type { Confirmations } from "./sync/confirmations.ts";
 import type { MemberLists } from "./sync/member-lists.ts";
+import type { ReadLevel } from "./sync/member-reads.ts";
 import type { MemberMessages, PeerRole } from "./sync/peer-protocol.ts";
 
 /** What `createNode` gives to both roles, and `createClient` does not load. */
@@ -59,6 +61,8 @@ export interface CoreRole extends PeerRole, TableRole, CommitRole {
   hasUnsent?(group: Group): boolean;
   /** Whether it is known, without a question, that the peers have an event. */
   isConfirmed?(group: Group, event: Dot): boolean;
+  /** The peers that a read really waits for. */
+  readLevel?(group: Topic, level: ReadLevel): ReadLevel;
   /** A heartbeat interval has passed; `tick` follows. */
   beat?(): void;
   tick?(now: number, isBeat: boolean): void;

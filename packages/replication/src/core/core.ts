@@ -497,7 +497,7 @@ export class Core {
 
   /** Brings a group up to what its members know now, then calls back. See `MemberReads`. */
   readFrom(group: Topic, level: ReadLevel, done: () => void): ReadHandle {
-    return this.#asked(this.#sync.reads.ask(group, level, done));
+    return this.#asked(this.#sync.reads.ask(group, this.role.readLevel?.(group, level) ?? level, done));
   }
 
   /** Something was asked of peers: it leaves with this tick. */

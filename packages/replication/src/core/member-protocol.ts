@@ -18,6 +18,7 @@ import { arrivalOf } from "./group/arrival.ts";
 import type { GroupEngine } from "./group/engine.ts";
 import { UnstoredGroups } from "./lifecycle/unstored-groups.ts";
 import type { Arrival, Route } from "./peers/core-environment.ts";
+import { Membership } from "./membership/membership.ts";
 import { ClockGuard } from "./peers/clock-guard.ts";
 import { UnknownTopics } from "./peers/unknown-topics.ts";
 import { QuietComparisons } from "./peers/quiet-links.ts";
@@ -30,7 +31,7 @@ import type { Peer } from "./peers/peer.ts";
 import { Rechecks } from "./peers/rechecks.ts";
 import { type Topic, encoderFor, relayAlong } from "./peers/relay.ts";
 import { Router } from "./peers/router.ts";
-import type { GroupRef, Heartbeat, Hello, Message, StandingsMessage, Vector } from "./wire/messages.ts";
+import type { GroupRef, Heartbeat, Hello, Message, Vector } from "./wire/messages.ts";
 import { encodeEvents, wantedFor } from "./sync/acknowledgements.ts";
 import { ActorWarnings } from "./sync/actor-warnings.ts";
 import { AwaitedRestores } from "./sync/awaited-restores.ts";
@@ -40,7 +41,8 @@ import { ClosedMembership } from "./sync/closed-membership.ts";
 import { Confirmations } from "./sync/confirmations.ts";
 import { Handover } from "./sync/handover.ts";
 import { type MemberLists, memberLists } from "./sync/member-lists.ts";
-import type { ReadHandle } from "./sync/member-reads.ts";
+import type { ReadHandle, ReadLevel } from "./sync/member-reads.ts";
+import { Newcomer } from "./sync/newcomer.ts";
 import { OutsideDeletions } from "./sync/outside-deletions.ts";
 import { SERVER_HELLO } from "./sync/peer-protocol.ts";
 import { Responder } from "./sync/responder.ts";
@@ -65,11 +67,6 @@ export interface Serving extends Required<Pick<CoreRole, "resume" | "release" | 
   drop(peer: PeerId): void;
 }
 
-/** The part of a member that knows which members are ephemeral or gone. */
-export interface StandingsPart extends Required<Pick<CoreRole, "greeted" | "greet" | "beat">> {
-  take(peer: Peer, message: StandingsMessage): void;
-}
-
 /** What a member gives to its serving part. */
 export interface ServingEnvironment extends RoleEnvironment {
   readonly responder: Responder;
@@ -89,7 +86,8 @@ export class MemberProtocol implements CoreRole {
   declare holder: CoreRole["holder"];
   declare readonly confirmations: Confirmations;
   declare readonly differences: PeerDifferences;
-  declare readonly membership: ClosedMembership;
+  declare readonly membership: Membership;
+  readonly #rosters: ClosedMembership;
   declare readonly clock: ClockGuard;
   declare readonly exchange: PeerExchange;
   declare readonly rechecks: Rechecks;
@@ -107,9 +105,6 @@ export class MemberProtocol implements CoreRole {
   readonly applied: Record<"local" | "gossip" | "repair", number> = { local: 0, gossip: 0, repair: 0 };
   /** Of a node that takes clients. */
   clients: Serving | undefined;
-  standings: StandingsPart | undefined;
-  /** Whether this member hands over its last writes, and so takes no further ones. */
-  isRetiring = false;
   #compareAt: number;
   readonly #meters = new Map<PeerId, PeerMeter>();
   readonly #quiet: QuietComparisons;
@@ -128,11 +123,19 @@ export class MemberProtocol implements CoreRole {
       if (!core.peers.members.has(peer.id)) return SERVER_HELLO;
       return { ...SERVER_HELLO, domains: core.selection.isPartial ? [] : environment.domains };
     };
-    this.responder = new Responder(core, antiEntropy, environment.acknowledgements, hello, environment.random);
-    core.unseen.newcomer = this.responder.newcomer;
-    this.confirmations = new Confirmations(core, owner);
+    this.membership = this.#newMembership();
+    const newcomer = (core.unseen.newcomer = new Newcomer(core, this.membership));
+    this.responder = new Responder(
+      core,
+      antiEntropy,
+      environment.acknowledgements,
+      hello,
+      environment.random,
+      newcomer,
+    );
+    this.confirmations = new Confirmations(core, owner, this.membership);
     this.differences = core.watch.differences = new PeerDifferences(core);
-    this.membership = new ClosedMembership(core, rosters);
+    this.#rosters = new ClosedMembership(core, rosters);
     this.unstored = new UnstoredGroups(core.groups, self);
     this.lists = memberLists(core.selection.isPartial);
     this.clock = new ClockGuard(core);
@@ -153,8 +156,9 @@ export class MemberProtocol implements CoreRole {
     this.collection = new Collection(
       { ...environment, snapshot: (group) => owner.requestSnapshot(group) },
       this.#stability,
+      this.membership.known,
     );
-    this.outside = new OutsideDeletions(environment, this.collection.known);
+    this.outside = new OutsideDeletions(environment, this.membership);
     antiEntropy.sections = new MemberSections(core);
     environment.catchUp.choose = choosePeer;
     core.peers.selectors = new Selectors();
@@ -179,6 +183,20 @@ export class MemberProtocol implements CoreRole {
     this.#compareAt = core.now() + environment.syncIntervalMs;
   }
 
+  #newMembership(): Membership {
+    const { core, self, rosters, antiEntropy, table } = this.#environment;
+    return new Membership({
+      core,
+      self,
+      rosters,
+      sectionsOf: (peer, named) => antiEntropy.sections.of(peer, named),
+      compare: (peer) => this.compare(peer),
+      // A journal that cannot be read must not keep the peers waiting.
+      isReading: () => core.groups.hasJournalTails && table.isLoading,
+      vouched: () => this.collection.lineage.vouched,
+    });
+  }
+
   /** Takes clients from now on, with the serving part that the caller constructs. */
   serve<Part extends Serving>(create: (environment: ServingEnvironment) => Part): Part {
     return (this.clients = create({
@@ -186,8 +204,8 @@ export class MemberProtocol implements CoreRole {
       responder: this.responder,
       confirmations: this.confirmations,
       restores: this.restores,
-      mayWrite: () => !this.clock.isWrong && !this.isRetiring,
-      isRetiring: () => this.isRetiring,
+      mayWrite: () => !this.clock.isWrong && this.membership.refusal() === undefined,
+      isRetiring: () => this.membership.refusal() !== undefined,
       isKnownType: (name) => this.#environment.table.type(name) !== undefined,
     }));
   }
@@ -290,13 +308,14 @@ export class MemberProtocol implements CoreRole {
   }
 
   checkWritable(): void {
-    if (this.isRetiring) throw new ReplicationError("CLOSED", "this member is leaving; write to another one");
+    const refusal = this.membership.refusal();
+    if (refusal !== undefined) throw refusal;
     this.clock.check();
   }
 
   beat(): void {
     this.neighbours.beat("interval");
-    this.standings?.beat();
+    this.membership.beat();
     this.#requestDeferred();
   }
 
@@ -322,8 +341,8 @@ export class MemberProtocol implements CoreRole {
     }
     this.clients?.pace();
     this.clock.tick();
+    this.membership.advance();
     this.outside.tick();
-    this.responder.newcomer.tick();
     if (now < this.#compareAt) return;
     this.#compareAt = now + syncIntervalMs;
     core.selection.tick();
@@ -353,7 +372,7 @@ export class MemberProtocol implements CoreRole {
   }
 
   greeted(peer: Peer): void {
-    this.standings?.greeted(peer);
+    this.membership.greeted(peer);
     this.clock.greeted(peer);
     this.outside.greeted(peer);
     peer.post(encodeAnyMessage({ kind: "limit", messageBytesMax: this.#environment.limits.messageBytesMax }));
@@ -367,7 +386,7 @@ export class MemberProtocol implements CoreRole {
     if (message.kind === "fragment") this.responder.transfers.incoming.onFragment(peer, message.id);
     this.#quiet.heard(peer, message);
     if (!this.outside.admits(peer, message)) return undefined;
-    return this.membership.admit(peer, message);
+    return this.#rosters.admit(peer, message);
   }
 
   onConflict(peer: Peer, group: GroupRef, isProbed: boolean): void {
@@ -385,6 +404,8 @@ export class MemberProtocol implements CoreRole {
     responsesOf(peer).isEncoding = false;
     this.responder.transfers.left(peer);
     this.restores.left(peer);
+    this.membership.departed.add(peer);
+    this.membership.standings?.release(peer.id);
     this.neighbours.beat("link");
   }
 
@@ -394,8 +415,7 @@ export class MemberProtocol implements CoreRole {
   }
 
   greet(peer: Peer): void {
-    this.collection.greet(peer);
-    this.standings?.greet(peer);
+    this.membership.greet(peer);
     this.exchange.greet(peer);
     this.rechecks.greet(peer);
     this.#deletions.greet(peer);
@@ -431,7 +451,9 @@ export class MemberProtocol implements CoreRole {
       case "known":
         return this.collection.census.onKnown(peer, message);
       case "standings":
-        return this.standings?.take(peer, message);
+        return this.membership.standings?.take(peer, message);
+      case "status":
+        return this.membership.onStatus(peer, message);
       case "resume":
         return this.responder.transfers.outgoing.onResume(peer, message);
       case "outside":
@@ -481,6 +503,30 @@ export class MemberProtocol implements CoreRole {
   stability(group: Group, members: readonly PeerId[], done: (report: CensusReport) => void): () => void {
     this.#environment.wake();
     return this.collection.census.ask(group, members, done);
+  }
+
+  /** Compares all domains with a peer. */
+  compare(peer: Peer): void {
+    this.#environment.antiEntropy.begin(peer);
+  }
+
+  /** Asks a peer for its version vector of a group. It fetches what the question shows it to lack. */
+  askVector(peer: Peer, group: Group): void {
+    this.#environment.antiEntropy.tell(peer, group, "ask");
+  }
+
+  /**
+   * A program may count the ephemeral peers in `node.peers()`. If the other peers are all the lasting members that anybody here
+   * knows, hearing those meets every quorum.
+   */
+  readLevel(group: Topic, level: ReadLevel): ReadLevel {
+    if (level.among !== undefined || level.due !== undefined) return level;
+    const { known, isEphemeral } = this.membership;
+    const peers = this.#environment.core.peers.of(group);
+    const lasting = peers.filter(({ id }) => !known.isEphemeral(id)).length;
+    if (lasting === 0 || level.replicas <= lasting || level.replicas > peers.length) return level;
+    const others = peers.map(({ status }) => (status?.members ?? 0) - Number(!isEphemeral));
+    return Math.max(known.lasting().length, ...others) > lasting ? level : { ...level, replicas: lasting };
   }
 
   /** The caller drives it, and gives it the vectors of its peer. */

@@ -3,7 +3,7 @@ import { decodeGroupKey, encodeGroupId } from "@coppice/storage";
 import { bytesToHex, decodeJson, encodeJson, randomBytes } from "../bytes.ts";
 import type { GroupView } from "../core/directory/group.ts";
 import { groupHash } from "../core/group/digest.ts";
-import type { KnownMembers } from "../core/sync/known-members.ts";
+import type { KnownMembers } from "../core/membership/known-members.ts";
 import type { ReadHandle } from "../core/sync/member-reads.ts";
 import type { Driver } from "../node/driver.ts";
 import { writeSecret } from "../secrets.ts";
@@ -102,7 +102,7 @@ export class MemberSite implements Site {
     // A refresh of such a key replaces its whole value. In other maps, a removal would take the parts that the refresh has left alone.
     if (group.typeName === "lwwmap") return undefined;
     if (read?.answered().some((id) => read?.awaited.has(id))) return "this member is still fetching the group";
-    const lasting = [...this.#known.ids].filter((id) => this.#known.standings.get(id)?.isEphemeral !== true);
+    const lasting = [...this.#known.ids].filter((id) => !this.#known.isEphemeral(id));
     const absent = lasting.filter((id) => !core.peers.has(id) || read?.awaited.has(id));
     // One of two lasting members may act alone, but not before the other has had time to link.
     const round = this.#clock.hasGap || options.ephemeral === true ? Math.ceil : Math.floor;

@@ -2,13 +2,14 @@
 import type { GroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { Shares } from "../access/shares.ts";
-import { ClientProtocol } from "../serving/protocol.ts";
+import { ClientProtocol, clientsOf } from "../serving/protocol.ts";
 import type { Later } from "../serving/gathering.ts";
 import type { Identity } from "../access/permissions/rights.ts";
 import type { User } from "../access/permissions/rules.ts";
 import type { Level } from "../core/wire/messages.ts";
 import type { PeerId, Transport, TransportEvents } from "../transport.ts";
 import type { Driver } from "../node/driver.ts";
+import { HeldFrames } from "./held-frames.ts";
 import type { NodeServices } from "./node-services.ts";
 
 /** In a fleet another server may just have granted access. A round brings that change, whose subscribers ask for a recheck. */
@@ -68,6 +69,7 @@ export async function serveClients(
   };
   // The servers of a fleet have no member transport, and their claims of clients make them act as one member.
   const mayBeSole = driver.options.soleMember === true || driver.options.transport === undefined;
+  const sender = driver.options.ephemeral === true ? new HeldFrames(driver, members, transport) : transport;
   const clients = members.serve(
     (environment) =>
       new ClientProtocol(environment, {
@@ -88,7 +90,7 @@ export async function serveClients(
         send: (link, frame) => {
           traffic.framesOut++;
           traffic.bytesOut += frame.length;
-          return transport.send(link, frame);
+          return sender.send(link, frame);
         },
         pause: (link) => transport.pause(link),
         resume: (link) => transport.resume(link),
@@ -110,4 +112,10 @@ export async function serveClients(
     drained: (link) => clients.drained(link),
     notice: (code, message, peer) => driver.notice(code, message, peer === undefined ? {} : { peer }),
   };
+}
+
+/** They send their unconfirmed writes to their next server. */
+export function dropClients({ core }: Driver): void {
+  const clients = clientsOf(core);
+  for (const id of clients?.linked.keys() ?? []) clients?.drop(id);
 }

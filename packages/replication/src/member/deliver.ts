@@ -15,7 +15,7 @@ export interface DeliverOptions {
 }
 
 export async function deliver(services: NodeServices, options: DeliverOptions): Promise<boolean> {
-  if (services.standings === undefined) throw invalid("only a member can deliver; on a client, follow saveState");
+  if (services.stored === undefined) throw invalid("only a member can deliver; on a client, follow saveState");
   checkAborted(options.signal);
   const { driver, waits } = services.role;
   return await withDeadline(driver, options, timedOut, async (deadline) => {

@@ -23,6 +23,8 @@ export interface DrainOptions {
   writesEnded(isLast: boolean): Promise<void>;
   /** Whether peers must confirm a group. Default: each. */
   needs?(group: GroupView): boolean;
+  /** Whether a member without a link counts for the domains that it has confirmed, and that have not changed since. */
+  readonly countsDeparted?: boolean;
   onProgress(progress: DrainProgress): void;
 }
 
@@ -63,6 +65,10 @@ export async function drain(driver: Driver, members: MemberProtocol, options: Dr
     const onProgress = ({ done, total, obstacle }: DrainProgress): void =>
       options.onProgress({ done: count(all) + done, total: count(all) + total, obstacle });
     const last = await new DrainRound(driver, members, later, { ...options, onProgress }).run();
+    // Equal sums tell the peers that this node has all that they have, which counts for their own drains after it has stopped.
+    for (const peer of options.countsDeparted === true ? driver.core.peers.values() : [])
+      if (peer.isLasting) members.compare(peer);
+    driver.core.flush();
     return { ...result, unreplicated: [...new Set([...result.unreplicated, ...last.unreplicated])] };
   } finally {
     table.changeListeners.delete(noteChange);
@@ -95,7 +101,7 @@ class DrainRound {
   readonly #options: DrainOptions;
   /** By link, because a peer may return with other settings or less data. */
   readonly #handovers = new Map<Peer, Handover>();
-  /** The peers whose links have ended during the round. A member list notices that later. */
+  /** The peers that cannot store, or whose links have ended during the round. A member list notices that later. */
   readonly #lost = new Set<PeerId>();
 
   constructor(driver: Driver, members: MemberProtocol, keys: KeysByDomain, options: DrainOptions) {
@@ -116,7 +122,12 @@ class DrainRound {
         driver.core.flush();
         const progress = this.#progress();
         this.#options.onProgress(progress);
-        if (progress.obstacle === undefined) return { peers: this.#handovers.size, unreplicated: this.#uncovered() };
+        if (progress.obstacle === undefined)
+          return {
+            peers:
+              this.#handovers.size || new Set([...this.#keys.keys()].flatMap((domain) => this.#departed(domain))).size,
+            unreplicated: this.#uncovered(),
+          };
         await pause(driver, LOOK_MS, signal);
       }
     } finally {
@@ -127,23 +138,29 @@ class DrainRound {
   #followLinks(): void {
     const { peers } = this.#driver.core;
     for (const peer of this.#handovers.keys()) {
-      if (peers.get(peer.id) === peer && !peer.isTransient) continue;
+      if (peers.get(peer.id) === peer && peer.isLasting && peer.canStore) continue;
       this.#handovers.delete(peer);
       if (!peer.isTransient) this.#lost.add(peer.id);
     }
     for (const peer of peers.values()) {
-      // A peer that selects groups may let go of them.
-      if (this.#handovers.has(peer) || peer.hello === undefined || peer.isPartial || peer.isTransient) continue;
+      if (peer.isLasting && !peer.canStore) this.#lost.add(peer.id);
+      if (this.#handovers.has(peer) || !peer.isLasting || !peer.canStore) continue;
       const keys = [...this.#keys].flatMap(([domain, ofDomain]) => (peer.isInterestedIn(domain) ? ofDomain : []));
       this.#handovers.set(peer, this.#members.handover(keys));
       this.#lost.delete(peer.id);
     }
   }
 
-  /** The domains that no linked peer replicates. */
+  #departed(domain: string): readonly PeerId[] {
+    return this.#options.countsDeparted === true ? this.#members.membership.departed.holdersOf(domain) : [];
+  }
+
+  /** The domains that no peer confirms. */
   #uncovered(): string[] {
     const peers = [...this.#handovers.keys()];
-    return [...this.#keys.keys()].filter((domain) => !peers.some((peer) => peer.isInterestedIn(domain)));
+    return [...this.#keys.keys()].filter(
+      (domain) => !peers.some((peer) => peer.isInterestedIn(domain)) && this.#departed(domain).length === 0,
+    );
   }
 
   #progress(): DrainProgress {
@@ -165,6 +182,7 @@ class DrainRound {
     if (domain === undefined) return undefined;
     const [member] = [...this.#options.missing(), ...this.#lost];
     if (member === undefined) return undefined;
+    if (this.#driver.core.peers.get(member)?.canStore === false) return `the storage of ${member} refuses writes`;
     return `no connected peer replicates the domain ${JSON.stringify(domain)}, and the member ${member} is missing`;
   }
 }

@@ -2,17 +2,17 @@
 import { actorNode } from "@coppice/crdt";
 import { abortable, checkAborted } from "@coppice/storage/basics";
 import type { GroupView } from "../core/directory/group.ts";
+import type { Standings } from "../core/membership/standings.ts";
 import { nodeDigits } from "../core/node-name.ts";
 import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { invalid } from "../option-checks.ts";
-import { clientsOf } from "../serving/protocol.ts";
 import type { PeerId } from "../transport.ts";
 import { pause } from "../waiting.ts";
+import { dropClients } from "./client-links.ts";
 import { type DrainOptions, type DrainResult, drain } from "./drain.ts";
 import { withDeadline } from "./drain-deadline.ts";
 import type { NodeServices } from "./node-services.ts";
-import type { Standings } from "./standings.ts";
 
 const LOOK_MS = 10;
 /** How long the peers get to store that this node has left. */
@@ -36,9 +36,9 @@ export interface LeaveReport {
 
 export interface LeaveContext extends LeaveOptions, Partial<Pick<DrainOptions, "onProgress" | "needs">> {}
 
-/** Rejects as `Node.leave` does. The caller closes the node if `Standings.hasLeft` is true afterwards. */
+/** Rejects as `Node.leave` does. The caller closes the node if its phase is `left` afterwards. */
 export async function leave(services: NodeServices, context: LeaveContext): Promise<LeaveReport> {
-  const { standings } = services;
+  const { standings } = services.members.membership;
   if (standings === undefined) throw invalid("only a member can leave; close a client, a tab or a server of a fleet");
   if (services.leaving !== undefined) throw invalid("this node is already leaving; wait for that call");
   checkAborted(context.signal);
@@ -46,29 +46,24 @@ export async function leave(services: NodeServices, context: LeaveContext): Prom
 }
 
 async function attempt(services: NodeServices, standings: Standings, context: LeaveContext): Promise<LeaveReport> {
-  standings.setLeaving(true);
+  const { membership } = services.members;
+  membership.depart("leaving");
   try {
     const peers = await handOver(services, context);
+    membership.depart("left");
     return { peers, outdated: await retire(services.role.driver, standings) };
   } finally {
-    if (!standings.hasLeft) {
+    if (membership.phase !== "left") {
       services.leaving = undefined;
-      services.members.isRetiring = false;
-      standings.setLeaving(false);
+      membership.depart(undefined);
     }
   }
 }
 
-/** The members that this node expects and has no link to. */
-export function absentMembers({ role: { driver }, members, standings }: NodeServices): PeerId[] {
-  const isExcused = (id: PeerId): boolean => standings?.isEphemeral(id) === true || standings?.isGone(id) === true;
-  const all = [...members.collection.known.ids, ...[...driver.options.rosters.values()].flat()];
-  return all.filter((id) => id !== driver.id && !driver.core.peers.has(id) && !isExcused(id));
-}
-
 /** Tests for the groups that an ephemeral member must deliver. No member relies on it for events that other members wrote. */
-export function mayHoldOwnWrites({ members, standings }: NodeServices): (group: GroupView) => boolean {
-  const others = new Set([...members.collection.known.ids, ...(standings?.former() ?? [])].map(nodeDigits));
+export function mayHoldOwnWrites({ members }: NodeServices): (group: GroupView) => boolean {
+  const { known } = members.membership;
+  const others = new Set([...known.ids, ...known.former()].map(nodeDigits));
   return ({ epoch, hasJournalTail, vector }) =>
     epoch > 1 || hasJournalTail || [...vector].some(([actor]) => !others.has(actorNode(actor)));
 }
@@ -76,7 +71,7 @@ export function mayHoldOwnWrites({ members, standings }: NodeServices): (group: 
 async function handOver(services: NodeServices, context: LeaveContext): Promise<number> {
   const { driver } = services.role;
   const missing = (): string[] => [
-    ...absentMembers(services),
+    ...services.members.membership.absent(),
     ...(expectsLink(driver) ? ["that this node dials"] : []),
   ];
   const { peers, unreplicated } = await withDeadline(
@@ -85,7 +80,7 @@ async function handOver(services: NodeServices, context: LeaveContext): Promise<
     (obstacle) => notLeft("TIMEOUT", obstacle),
     (deadline) => drainAll(services, { ...context, ...deadline, missing }),
   );
-  const [absent] = absentMembers(services);
+  const [absent] = services.members.membership.absent();
   if (peers === 0 && absent !== undefined && driver.options.ephemeral !== true)
     throw notLeft("NO_MEMBERSHIP", `no member is connected that could pass that on to ${absent}`);
   if (unreplicated.length === 0) return peers;
@@ -102,12 +97,12 @@ async function drainAll(
   { role: { driver }, members }: NodeServices,
   options: Omit<DrainOptions, "writesEnded">,
 ): Promise<DrainResult> {
-  const clients = clientsOf(driver.core);
   let covered = 0;
   const writesEnded = async (isLast: boolean): Promise<void> => {
-    members.isRetiring ||= isLast;
-    // They send their unconfirmed writes to their next server.
-    if (isLast) for (const id of clients?.linked.keys() ?? []) clients?.drop(id);
+    if (isLast) {
+      members.membership.depart("retiring");
+      dropClients(driver);
+    }
     await abortable(driver.settled(), options.signal);
     covered = members.applied.local;
   };
@@ -121,11 +116,10 @@ async function drainAll(
 
 /** Returns the outdated peers. One confirmation by a member that stays is enough, because that member passes it on. */
 async function retire(driver: Driver, standings: Standings): Promise<PeerId[]> {
-  const staying = [...driver.core.peers.values()].filter(({ isTransient }) => !isTransient);
+  const staying = [...driver.core.peers.values()].filter(({ isTransient, canStore }) => !isTransient && canStore);
   const able = staying.filter(({ features }) => features.has("standings")).map(({ id }) => id);
   const isAwaited = (id: PeerId): boolean => driver.core.peers.has(id) && !standings.confirmed.has(id);
   const isUnknown = (): boolean => able.length > 0 && !able.some((id) => standings.confirmed.has(id));
-  standings.retire();
   driver.core.flush();
   for (let waited = 0; waited < CONFIRM_MS && (isUnknown() || able.some(isAwaited)); waited += LOOK_MS)
     await pause(driver, LOOK_MS, undefined);

@@ -20,12 +20,10 @@ import type { NodeServices } from "./node-services.ts";
 import { checkWriters } from "./rosters.ts";
 
 export class MemberInquiries implements Inquiries {
-  readonly #services: NodeServices;
   readonly #driver: Driver;
   readonly #members: MemberProtocol;
 
   constructor(services: NodeServices) {
-    this.#services = services;
     this.#driver = services.role.driver;
     this.#members = services.members;
   }
@@ -51,7 +49,7 @@ export class MemberInquiries implements Inquiries {
     if (dryRun) return { collected: 0, before, after: before, stable: stable.toJSON() };
     const mayDrop = usesRoster
       ? (actor: Actor): boolean => force || isAccounted(actor)
-      : collection.knownWriters(this.#services.standings?.former());
+      : collection.knownWriters(collection.known.former());
     const { engine } = group;
     const dead = engine && deadRows(engine.type, engine.state, mayDrop);
     // A type that collects by itself cannot spare an actor, so it needs a roster, and all must be accounted for.

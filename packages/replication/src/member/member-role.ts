@@ -15,18 +15,17 @@ import type { Roster } from "../node/settings.ts";
 import type { NodeParts } from "../node/start-node.ts";
 import { ReadBarrier, type ReadDemand } from "../replica/read-barrier.ts";
 import { clientsOf } from "../serving/protocol.ts";
-import type { Link, PeerId } from "../transport.ts";
-import { serveClients } from "./client-links.ts";
+import type { Link, PeerId, Transport } from "../transport.ts";
+import { WAIT_MS } from "../waiting.ts";
+import { AbsentGroups, PROBE_MS, whileSelected } from "./absent-groups.ts";
+import { dropClients, serveClients } from "./client-links.ts";
 import { KnownPeers, toDial } from "./known-peers.ts";
 import type { NodeServices } from "./node-services.ts";
 import { mayReclaim } from "./reclaiming.ts";
 import { repeatRechecks } from "./repeated-rechecks.ts";
-import { Standings } from "./standings.ts";
-import { type StoredMembers, keepKnownMembers } from "./stored-members.ts";
+import { keepKnownMembers } from "./stored-members.ts";
 import { type DeleteGroup, Subdocuments } from "./subdocuments.ts";
 
-/** How long `open` waits for the peers' answers. */
-const PROBE_MS = 500;
 const ASK_AGAIN_MS = 500;
 
 export class MemberRole extends LocalRole {
@@ -36,15 +35,12 @@ export class MemberRole extends LocalRole {
   readonly #clientEvents: EarlyEvents | undefined;
   readonly #known: KnownPeers;
   readonly #probes: Probes;
+  readonly #patientProbes: Probes = new Probes(this.driver, WAIT_MS);
   #nextTurn: Promise<void> | undefined;
-  #stored: StoredMembers | undefined;
 
   constructor(parts: NodeParts, hooks: NodeHooks, services: NodeServices) {
     const known = new KnownPeers();
-    const linkUp = (link: Link): void => {
-      known.note(link);
-      services.firstCopy?.linked();
-    };
+    const linkUp = (link: Link): void => known.note(link);
     super(
       new Driver(parts, { ...hooks, linkUp, mayReclaim: (id, from) => mayReclaim(services, id, from) }),
       parts.pins,
@@ -75,10 +71,8 @@ export class MemberRole extends LocalRole {
     const { access, fleet, members } = this.#services;
     if (fleet === undefined) {
       // Nothing is collected automatically without this. A server of a fleet does not know what the other servers hold.
-      this.#stored = await keepKnownMembers(this.driver, members.collection, former);
-      const standings = new Standings(this.driver, members, this.#stored.standings);
-      this.#services.standings = members.standings = standings;
-      subscriptions.peers.add((_event, peer) => standings.release(peer));
+      this.#services.stored = await keepKnownMembers(this.driver, members, former);
+      this.#services.absent = new AbsentGroups(this.driver, members.membership);
       members.restores.resume(await this.driver.listNotes(ARRIVAL_NOTE), former === undefined);
     }
     this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
@@ -88,9 +82,7 @@ export class MemberRole extends LocalRole {
     members.holder = admission?.messages;
     await super.start(former, signal);
     admission?.start();
-    this.#services.firstCopy = this.#stored?.firstCopy();
-    if (this.#services.firstCopy?.isNewMember === true) members.responder.newcomer.begin();
-    if (this.#stored !== undefined) this.#guardJoining(this.#stored);
+    this.#services.stored?.start();
     this.driver.core.table.changeListeners.add((key) => this.subdocuments.changed(key));
     if (options.clients !== undefined) {
       const events = await serveClients(this.driver, this.#services, options.clients, (id) =>
@@ -99,29 +91,27 @@ export class MemberRole extends LocalRole {
       this.#clientEvents?.attach({ ...events, damaged: () => {} });
     }
     if (options.redialKnownPeers ?? true) options.transport?.discovered(toDial(former?.peers ?? []), "record");
-    const { known } = members.collection;
-    const bans = options.transport?.bans;
-    const forgetBanned = (): void =>
-      known.ids.forEach((id) => bans?.isBanned?.(id) === true && this.#services.forgetMember(id));
-    forgetBanned();
-    if (bans !== undefined) this.driver.onStop(bans.onChange(forgetBanned));
-    // The next run should find a new peer after a crash, too. A member cannot be forgotten before its link has ended.
-    subscriptions.peers.add((event) => (event === "join" ? void this.#storeAddresses() : forgetBanned()));
+    if (options.transport?.bans !== undefined) this.#followRoll(options.transport.bans);
+    // The next run should find a new peer after a crash, too.
+    subscriptions.peers.add((event) => event === "join" && void this.#storeAddresses());
   }
 
-  #guardJoining({ outsideCause, saveOutside }: StoredMembers): void {
-    const { transport } = this.driver.options;
-    const { members, firstCopy } = this.#services;
-    members.outside.start(
-      { approach: () => transport?.approach ?? "waits", save: saveOutside },
-      outsideCause,
-      firstCopy?.isNewMember === true,
-    );
-    const bans = transport?.bans;
-    if (bans !== undefined && "onDiscard" in bans) bans.onDiscard = () => members.outside.removed();
-    if (bans !== undefined && "onJoin" in bans) {
-      bans.onJoin = () => {
-        members.outside.joining();
+  #followRoll(roll: NonNullable<Transport["bans"]>): void {
+    const { membership, outside } = this.#services.members;
+    const follow = (): void => {
+      // A forced collection must also know the removed members that this node has never met.
+      const ids = [...membership.known.ids, ...(roll.entries?.() ?? []).map(({ peer }) => peer)];
+      for (const id of ids) if (roll.isBanned?.(id) === true) membership.standings?.forget(id);
+      if (membership.refusal() !== undefined) dropClients(this.driver);
+    };
+    follow();
+    this.driver.onStop(roll.onChange(follow));
+    // A member cannot be forgotten before its link has ended.
+    this.driver.subscriptions.peers.add((event) => event === "leave" && follow());
+    if ("onDiscard" in roll) roll.onDiscard = () => outside.removed();
+    if ("onJoin" in roll) {
+      roll.onJoin = () => {
+        outside.joining();
         this.waits.paired();
       };
     }
@@ -130,6 +120,8 @@ export class MemberRole extends LocalRole {
   async #storeAddresses(): Promise<void> {
     const { driver } = this;
     try {
+      // Stored addresses count as known members, so the phase goes first.
+      if (this.#services.members.membership.joining === "new") await this.#services.stored?.flush();
       const former = await driver.storage.readNode();
       const peers = this.knownAddresses(former?.peers ?? []);
       // The write is synced, and commits would wait behind it whenever a peer comes back.
@@ -140,20 +132,26 @@ export class MemberRole extends LocalRole {
     }
   }
 
+  /** The last groups of a first copy may have arrived since the last tick. */
+  override async checkpoint(): Promise<void> {
+    await super.checkpoint();
+    this.#services.members.membership.advance();
+  }
+
   protected override async saveFiles(): Promise<void> {
-    await this.#stored?.flush();
+    await this.#services.stored?.flush();
     await this.#services.accounts?.ledger.close();
   }
 
   protected override knownAddresses(former: readonly string[]): readonly string[] {
-    const { standings } = this.#services;
+    const { standings } = this.#services.members.membership;
     return this.#known.toStore(former, (peer) => standings?.isGone(peer) === true);
   }
 
   /** Ephemeral members may write if a roster names them, but they are no part of its majority. */
   override roster(group: Pick<Group, "domain">): Roster {
     const { others, size } = super.roster(group);
-    const counts = (id: PeerId): boolean => this.#services.standings?.isEphemeral(id) !== true;
+    const counts = (id: PeerId): boolean => this.#services.members.membership.standings?.isEphemeral(id) !== true;
     const lasting = others.filter(counts);
     return { others: lasting, size: lasting.length + (counts(this.driver.id) ? size - others.length : 0) };
   }
@@ -173,14 +171,17 @@ export class MemberRole extends LocalRole {
     return super.needsProbe(key) || this.#isTombstone(key);
   }
 
-  /** A member that selects does not hear when a group of which it has a tombstone is created again. */
+  /** A member that selects, or is behind, may not have heard that a group of which it has a tombstone was created again. */
   #isTombstone(key: string): boolean {
     const { selection, groups } = this.driver.core;
-    return selection.isPartial && groups.get(key)?.phase === "deleted";
+    return groups.get(key)?.phase === "deleted" && (selection.isPartial || this.#services.absent?.isBehind === true);
   }
 
   protected override probe(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
-    const ask = (): Promise<boolean> => this.#ask(key, typeName, signal);
+    const ask = (): Promise<boolean> =>
+      this.driver.options.ephemeral === true
+        ? this.#askOnceLinked(key, typeName, signal)
+        : this.#ask(key, typeName, signal);
     return this.driver.core.selection.isPartial ? this.#whileSelected(key, ask) : ask();
   }
 
@@ -198,37 +199,55 @@ export class MemberRole extends LocalRole {
     }
   }
 
-  #ask(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
+  /** An ephemeral member has no later run that could mend a wrong assumption. */
+  async #askOnceLinked(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
+    const { absent } = this.#services;
+    await absent?.firstLink(signal);
+    return await this.#ask(key, typeName, signal, absent?.isBehind === true ? this.#patientProbes : this.#probes);
+  }
+
+  #ask(
+    key: string,
+    typeName: string,
+    signal: AbortSignal | undefined,
+    probes: Probes = this.#probes,
+  ): Promise<boolean> {
     if (this.driver.core.peers.size === 0) return Promise.resolve(false);
     // The requests of a busy server come in separate ticks. In the next turn they share a frame to each peer.
     this.#nextTurn ??= nextTurn().then(() => (this.#nextTurn = undefined));
-    return this.#nextTurn.then(() => this.#probes.ask(key, typeName, signal));
+    return this.#nextTurn.then(() => probes.ask(key, typeName, signal));
+  }
+
+  isBehind(): boolean {
+    return this.#services.absent?.isBehind === true || this.#services.absent?.isDialling === true;
   }
 
   /** Waits for what a call must see of a group that is not open. Rejects as `Replica.readBarrier` does. */
   async catchUp(id: GroupId, { sessionToken, from, ...deadline }: ReadDemand): Promise<void> {
-    const { core, subscriptions } = this.driver;
+    const { core } = this.driver;
     const key = encodeGroupId(id);
     const group = core.groups.get(key);
     if (group === undefined) this.checkDomain(id);
     else if (group.hasJournalTail || group.phase === "failed") await activate(this.driver, group, deadline.signal);
     const barrier = new ReadBarrier(core, this, { id, key, domain: domainOf(id) });
-    // Peers tell only of selected groups, and another call may let go of this one meanwhile.
-    core.selection.add(key);
-    const stopSelecting = subscriptions.ticks.add(() => void core.selection.add(key));
-    try {
-      await Promise.all([
-        sessionToken && barrier.atLeast(sessionToken, deadline),
-        from && barrier.from(from, deadline),
-      ]);
-    } finally {
-      stopSelecting();
-      core.selection.unselect(key, core.groups.get(key));
-    }
+    await whileSelected(this.driver, key, () =>
+      Promise.all([sessionToken && barrier.atLeast(sessionToken, deadline), from && barrier.from(from, deadline)]),
+    );
   }
 
-  override delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-    return this.subdocuments.deleteWithRoot(id, signal);
+  override async delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
+    const { absent } = this.#services;
+    const { core } = this.driver;
+    const phase = (): string | undefined => core.groups.view(encodeGroupId(id))?.phase;
+    // A group that is here is deleted in the caller's tick.
+    if (absent?.isInDoubt(id) === true) {
+      core.checkWritable();
+      const exists = await absent.fetch(id, signal);
+      // It was created after this call.
+      if (!exists && (phase() ?? "deleted") !== "deleted") return;
+    }
+    if (phase() === undefined) absent?.notDeleted(id);
+    await this.subdocuments.deleteWithRoot(id, signal);
   }
 
   override async disconnect(peer: PeerId): Promise<void> {

@@ -4,7 +4,8 @@ import { type ExportSource, type GroupId, encodeGroupId, withLookups } from "@co
 import { abortable, nextTurn } from "@coppice/storage/basics";
 import type { AccessControl } from "../access/access-control.ts";
 import { type UserRate, perMinute } from "../serving/user-rates.ts";
-import { type Backlog, backlogOf, completeComparison } from "../core/sync/backlog.ts";
+import type { Backlog } from "../core/membership/backlog.ts";
+import type { Membership } from "../core/membership/membership.ts";
 import { spansRestore } from "../core/group/restored-epoch.ts";
 import { ALL_ACTORS } from "../core/sync/catch-up.ts";
 import type { ReadDemand } from "../replica/read-barrier.ts";
@@ -18,9 +19,9 @@ import type { FeedStatus } from "../node/feed.ts";
 import { known } from "../node/groups.ts";
 import { type CompareOptions, type ComparedContents, compareContents } from "./compare-contents.ts";
 import { type DrainOptions, type DrainResult, drain } from "./drain.ts";
-import type { FirstCopy } from "./first-copy.ts";
+import type { AbsentGroups } from "./absent-groups.ts";
 import type { Fleet } from "./fleet.ts";
-import { type LeaveContext, type LeaveReport, absentMembers, leave } from "./leave.ts";
+import { type LeaveContext, type LeaveReport, leave } from "./leave.ts";
 import { MemberRole } from "./member-role.ts";
 import { type NodeExportOptions, exportNode } from "./node-export.ts";
 import type { NodeServices } from "./node-services.ts";
@@ -29,7 +30,6 @@ import { type Node, servicesOf } from "./node.ts";
 import type { PeerStatus } from "../node/node-reports.ts";
 import { clientsOf } from "../serving/protocol.ts";
 import { type FormerWrite, Receipts } from "./receipts.ts";
-import type { Standings } from "./standings.ts";
 import { UserWrites } from "./user-writes.ts";
 
 /** Groups looked at in one turn of the event loop. */
@@ -139,7 +139,7 @@ export class NodeInternals {
 
   /** Waits until the peers have confirmed everything that this node holds. */
   drain(options: DrainOptions): Promise<DrainResult> {
-    return drain(this.#driver, this.#services.members, options);
+    return drain(this.#driver, this.#services.members, { ...options, countsDeparted: true });
   }
 
   /** As `Node.leave`, but the caller closes the node. */
@@ -147,17 +147,19 @@ export class NodeInternals {
     return leave(this.#services, context);
   }
 
-  /** See {@link absentMembers}. */
-  absentMembers(): readonly PeerId[] {
-    return absentMembers(this.#services);
+  get membership(): Membership {
+    return this.#services.members.membership;
   }
 
-  get standings(): Standings | undefined {
-    return this.#services.standings;
+  /** Whether the member's first copy is incomplete. */
+  isCopying(): boolean {
+    this.membership.advance();
+    return this.membership.joining === "copying";
   }
 
-  get firstCopy(): FirstCopy | undefined {
-    return this.#services.firstCopy;
+  /** Undefined except on a member with a storage of its own. */
+  get absentGroups(): AbsentGroups | undefined {
+    return this.#services.absent;
   }
 
   /** Counts the groups whose content all linked peers share, and names the rest, which `Node.verify` decides. */
@@ -176,12 +178,7 @@ export class NodeInternals {
   }
 
   backlog(): Backlog {
-    return backlogOf(this.#driver.core.peers.values());
-  }
-
-  /** See {@link completeComparison}. */
-  completeComparisons(): void {
-    for (const peer of this.#driver.core.peers.values()) completeComparison(peer, performance.now());
+    return this.membership.survey.backlog();
   }
 
   /** Calls back with each group whose latest write is dated after a time, in Unix milliseconds. Loads none. */

@@ -20,7 +20,7 @@ import type { Driver } from "../node/driver.ts";
 import type { FeedStatus } from "../node/feed.ts";
 import { lagsOf, withLags } from "../node/node-reports.ts";
 import type { NodeHooks, Role } from "../node/role.ts";
-import type { FirstCopy } from "./first-copy.ts";
+import type { AbsentGroups } from "./absent-groups.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MetricsRegistry } from "../metrics.ts";
 import { createGuard } from "./node-guard.ts";
@@ -28,7 +28,7 @@ import { type Recorder, type Traffic, exportMetrics } from "./node-metrics.ts";
 import type { UserRate } from "../serving/user-rates.ts";
 import type { Receipts } from "./receipts.ts";
 import { checkDomain, checkMember } from "./rosters.ts";
-import type { Standings } from "./standings.ts";
+import type { StoredMembers } from "./stored-members.ts";
 import type { UserWrites } from "./user-writes.ts";
 
 /** Unused groups are unloaded after at least this many were activated by a scan. */
@@ -41,8 +41,8 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare readonly checksums: ContentChecksums;
   declare readonly access: AccessControl;
   /** Of a member with a storage of its own. */
-  firstCopy: FirstCopy | undefined;
-  standings: Standings | undefined;
+  stored: StoredMembers | undefined;
+  absent: AbsentGroups | undefined;
   /** The attempt to leave that is under way, or has retired the node. */
   leaving: Promise<unknown> | undefined;
   /** Of a member or a server of a fleet, except in a browser. */
@@ -110,15 +110,12 @@ export class NodeServices<OwnRole extends Role = Role> {
       },
       checkMember: ({ domain }) => checkMember(this.#driver.options, domain, this.#driver.id),
       checkDomain: (id) => checkDomain(this.#driver.options, id),
-      withLags: (peers) => withLags(peers, lagsOf(this.#driver.core)),
+      withLags: (peers) =>
+        withLags(peers, lagsOf(this.#driver.core)).map((peer) =>
+          this.members.membership.known.isEphemeral(peer.id) ? { ...peer, isEphemeral: true } : peer,
+        ),
       created: (id) => this.#noteLookalike(id),
     };
-  }
-
-  /** See `Node.forgetMember`. */
-  forgetMember(peer: string): boolean {
-    if (typeof peer === "string" && peer !== this.#driver.id) this.standings?.forget(peer);
-    return this.members.collection.known.forget(peer);
   }
 
   /** Tells every figure of this node to a registry, from now on. */

@@ -5,6 +5,7 @@ import type { RecheckOptions } from "../access/access-options.ts";
 import type { NewShare, Share, ShareOptions, Shares } from "../access/shares.ts";
 import { countGroups } from "../core/directory/directory-queries.ts";
 import { selectionOf } from "../core/directory/selections.ts";
+import type { MemberPhase } from "../core/membership/membership.ts";
 import { BaseNode, openRole } from "../node/base-node.ts";
 import type { Driver } from "../node/driver.ts";
 import { statusOf } from "../node/group-status.ts";
@@ -23,6 +24,7 @@ import { randomSample } from "../random-sample.ts";
 import { listSuperseded } from "../replica/superseded.ts";
 import type { PeerId } from "../transport.ts";
 import { type WaitOptions, checkWait } from "../waiting.ts";
+import { type CaughtUpOptions, caughtUp } from "./caught-up.ts";
 import { type ClientStatus, clientStatus } from "./client-status.ts";
 import { type DeliverOptions, deliver } from "./deliver.ts";
 import { type LeaveOptions, type LeaveReport, leave, mayHoldOwnWrites } from "./leave.ts";
@@ -57,9 +59,27 @@ export class Node extends BaseNode {
     services.set(this, own);
   }
 
+  /** The member's phase (*preview*). Undefined on a client, a tab and a server of a fleet. */
+  get phase(): MemberPhase | undefined {
+    return this.#services.stored && this.#services.members.membership.phase;
+  }
+
   /**
-   * Resolves with whether a group exists and is not deleted. On a server of a fleet it reads the group from the database,
-   * with all that any server had acknowledged before the call; `group(id)` then knows it for at least five seconds.
+   * Resolves once this member has what its connected peers had when they connected (*preview*). It needs a complete first copy,
+   * and a peer that has completed its own. A member that neither knows nor dials another resolves two seconds after its start.
+   *
+   * Rejects with `TIMEOUT`, `NOT_ADMITTED` after a removal, `STORAGE_FAILED`, `CLOSED`, the signal's reason, or `INVALID_OPTIONS`
+   * on a node that is not a member.
+   */
+  async caughtUp(options: CaughtUpOptions = {}): Promise<void> {
+    this.#driver.checkOpen();
+    await caughtUp(this.#services, options);
+  }
+
+  /**
+   * Resolves with whether a group exists and is not deleted. A member asks its connected peers about a group that it lacks, and
+   * rejects with `TIMEOUT` if the group does not arrive. On a server of a fleet it reads the group from the database, with
+   * all that any server had acknowledged before the call; `group(id)` then knows it for at least five seconds.
    *
    * Rejects with `STORAGE_FAILED` when the database does not answer, `INVALID_GROUP_ID`, `CLOSED`; on abort with the signal's reason.
    */
@@ -67,7 +87,8 @@ export class Node extends BaseNode {
     this.#driver.checkOpen();
     const signal = checkSignal("find", options);
     checkAborted(signal);
-    await this.#services.fleet?.find(id, signal);
+    const { fleet, absent } = this.#services;
+    await (absent?.isInDoubt(id) === true ? absent.fetch(id, signal) : fleet?.find(id, signal));
     return (this.#driver.core.groups.view(encodeGroupId(id))?.phase ?? "deleted") !== "deleted";
   }
 
@@ -98,7 +119,8 @@ export class Node extends BaseNode {
     const services = this.#services;
     await services.leaving?.catch(() => {});
     try {
-      if (services.standings?.hasLeft === false) await leave(services, { needs: mayHoldOwnWrites(services) });
+      if (this.phase !== "left") await leave(services, { needs: mayHoldOwnWrites(services) });
+      services.absent?.checkDelivered();
     } finally {
       await this.#close();
     }
@@ -132,7 +154,7 @@ export class Node extends BaseNode {
     try {
       return await leave(this.#services, options);
     } finally {
-      if (this.#services.standings?.hasLeft === true) await this.close();
+      if (this.phase === "left") await this.close();
     }
   }
 
@@ -220,7 +242,7 @@ export class Node extends BaseNode {
    */
   forgetMember(peer: PeerId): boolean {
     this.#driver.checkOpen();
-    return this.#services.forgetMember(peer);
+    return typeof peer === "string" && this.#services.members.membership.standings?.forget(peer) === true;
   }
 
   /** Returns the connected clients, which `peers()` does not include. */

@@ -8,12 +8,12 @@ import type { Actor } from "@coppice/crdt";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { isRecounting } from "../core/group/actor-layout.ts";
 import { isActorOf } from "../core/node-name.ts";
-import { backlogOf } from "../core/sync/backlog.ts";
+import { hasNothingToFetch } from "../core/membership/backlog.ts";
 import { ReplicationError } from "../error.ts";
 import type { NodeServices } from "./node-services.ts";
 
 /** False if it takes a roster. Throws `NO_MEMBERSHIP` while another member may hold writes of the actor that this node lacks. */
-export function mayReclaim({ role, members, standings }: NodeServices, id: GroupId, from: Actor): boolean {
+export function mayReclaim({ role, members }: NodeServices, id: GroupId, from: Actor): boolean {
   const { core, options, id: self } = role.driver;
   const { known } = members.collection;
   const group = core.groups.get(encodeGroupId(id));
@@ -23,10 +23,9 @@ export function mayReclaim({ role, members, standings }: NodeServices, id: Group
   const isLost = [...known.standings.values()].some(({ peer, state }) => state !== "left" && isActorOf(from, peer));
   if (!isActorOf(from, self) && (!isAlone || isLost || group.vector.get(from) === 0)) return false;
   const absent = [...known.ids].filter((peer) => !core.peers.has(peer));
-  const backlog = backlogOf(core.peers.values());
   const isCurrent = isAlone
-    ? options.transport?.approach !== "dials" || standings?.former().length !== 0
-    : absent.length === 0 && backlog.isCompared && backlog.groups === 0;
+    ? options.transport?.approach !== "dials" || known.former().length > 0
+    : absent.length === 0 && hasNothingToFetch(core.peers.values());
   if (isCurrent) return true;
   const message = `${absent.join(", ") || "other members"} may hold later writes of actor ${from}; reclaim its rights once this node has caught up with every member`;
   throw new ReplicationError("NO_MEMBERSHIP", message);

@@ -2,7 +2,7 @@
 import type { AccessControl } from "../access/access-control.ts";
 import { RecheckSet } from "../access/recheck-set.ts";
 import type { MemberProtocol } from "../core/member-protocol.ts";
-import { backlogOf, completeComparison } from "../core/sync/backlog.ts";
+import { hasNothingToFetch } from "../core/membership/backlog.ts";
 import type { Driver } from "../node/driver.ts";
 
 /** Each is repeated at most once, on this member only: after it has caught up with the others, if a group has changed by then. */
@@ -19,9 +19,9 @@ export function repeatRechecks(driver: Driver, members: MemberProtocol, access: 
   };
   const beat = (): void => {
     timer = undefined;
-    const { isCompared, groups } = backlogOf(core.peerTable.members.values());
-    if (core.peerTable.members.size > 0 && isCompared && groups === 0) repeat();
-    else for (const peer of core.peerTable.members.values()) completeComparison(peer, performance.now());
+    const { survey } = members.membership;
+    if (core.peerTable.members.size > 0 && hasNothingToFetch(survey.sources())) repeat();
+    else survey.hasten();
     due.add(...heard.take());
     if (!due.isEmpty) wait();
   };

@@ -1,21 +1,22 @@
 // What a member remembers of its cluster across restarts, in five of its small files. All are JSON.
-import type { NodeRecord } from "@coppice/storage";
+import type { BaseGroupStorage, NodeRecord } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../bytes.ts";
-import type { Collection } from "../core/sync/collection.ts";
+import type { MemberProtocol } from "../core/member-protocol.ts";
+import type { MembershipEffects, StoredPhase } from "../core/membership/membership.ts";
+import type { StoredStandings } from "../core/membership/standings.ts";
 import type { FormerLineage } from "../core/sync/lineage.ts";
 import type { OutsideCause } from "../core/sync/outside-deletions.ts";
 import { STANDING_STATES } from "../core/wire/messages.ts";
 import type { Driver } from "../node/driver.ts";
 import { type SecretName, writeSecret } from "../secrets.ts";
-import { FirstCopy } from "./first-copy.ts";
+import type { PeerId } from "../transport.ts";
 import { announcedPeers } from "./known-peers.ts";
-import type { StandingsFile, StoredStandings } from "./standings.ts";
 
 /** A list of peer ids. */
 const MEMBERS_FILE = "known-members";
 /** The list `vouched`, and `starts`: that count of the node record while the last process ran. */
 const LINEAGE_FILE = "lineage";
-/** `groups`: how many an unfinished first copy expects, or 0. */
+/** `StoredPhase`. */
 const FIRST_COPY_FILE = "first-copy";
 /** `cause`: present while the node has deletions from outside the membership; see `outside-deletions.ts`. */
 const OUTSIDE_FILE = "outside";
@@ -23,11 +24,8 @@ const OUTSIDE_FILE = "outside";
 const STANDINGS_FILE = "standings";
 
 export interface StoredMembers {
-  readonly standings: StandingsFile;
-  /** Call it once, after the stored groups are listed. */
-  firstCopy(): FirstCopy;
-  readonly outsideCause: OutsideCause | undefined;
-  readonly saveOutside: (cause: OutsideCause | undefined) => void;
+  /** Starts the member's life cycle. Call it once, after the stored groups are listed. */
+  start(): void;
   /** Waits for the writes under way. */
   flush(): Promise<void>;
 }
@@ -35,39 +33,82 @@ export interface StoredMembers {
 /** Restores the known members and the lineage, which turns automatic collection on, and stores each change. */
 export async function keepKnownMembers(
   driver: Driver,
-  { known, lineage }: Collection,
+  protocol: MemberProtocol,
   former: NodeRecord | undefined,
 ): Promise<StoredMembers> {
-  const [members, processes] = [new JsonFile(driver, MEMBERS_FILE), new JsonFile(driver, LINEAGE_FILE)];
+  const { known, lineage } = protocol.collection;
+  const copy = new JsonFile(driver, FIRST_COPY_FILE);
+  const [members, processes] = [new JsonFile(driver, MEMBERS_FILE, copy), new JsonFile(driver, LINEAGE_FILE)];
   // The releases have stored only addresses.
   const ids = await members.read((stored) => strings(stored ?? announcedPeers(former?.peers ?? [])));
   // Without the list nothing is collected, and without the lineage less. Neither loses anything.
   if (ids !== undefined) known.restore(ids, (all) => members.write(all));
   const earlier = await processes.read((stored) => formerLineage(stored, former));
+  const hadNoLineage = processes.isAbsent;
   const starts = (former?.starts ?? 0) + 1;
   lineage.isOnlyCopy = driver.options.collectClientRows === true;
   lineage.restore(driver.incarnation, earlier ?? NO_LINEAGE, (vouched) => processes.write({ vouched, starts }));
   // The file must be as new as the node record, or a crash would also end the vouching for the process before this one.
   await processes.flush();
-  const copy = new JsonFile(driver, FIRST_COPY_FILE);
-  const expected = await copy.read((stored) => Number((stored as { groups?: unknown } | undefined)?.groups));
-  const outside = new JsonFile(driver, OUTSIDE_FILE);
-  const standings = new JsonFile(driver, STANDINGS_FILE);
+  const [outside, standings] = [new JsonFile(driver, OUTSIDE_FILE), new JsonFile(driver, STANDINGS_FILE)];
+  const phase = await copy.read((stored) => storedPhase(stored, ids));
+  const cause = await outside.read((stored) => (stored as { cause?: OutsideCause } | undefined)?.cause);
+  const start = {
+    phase,
+    standings: await standings.read(storedStandings),
+    isEphemeral: driver.options.ephemeral === true,
+  };
   return {
-    standings: { stored: await standings.read(storedStandings), save: (value) => standings.save(value) },
-    outsideCause: await outside.read((stored) => (stored as { cause?: OutsideCause } | undefined)?.cause),
-    saveOutside: (cause) => outside.write({ cause }),
-    firstCopy() {
-      const wasNeverLinked = members.wasAbsent && known.ids.size === 0;
+    start() {
+      const hasNoMembers = members.isAbsent && known.ids.size === 0;
       // Groups that no recorded process has stored come from an import or an early release, so other members may have them.
-      const hasForeignGroups = processes.wasAbsent && driver.core.groups.size > 0;
-      if (wasNeverLinked && hasForeignGroups) members.write([]);
-      const stored = { isNewMember: wasNeverLinked && !hasForeignGroups, expected: expected || 0 };
-      return new FirstCopy(driver.core, known, stored, (groups) => copy.write({ groups }));
+      const hasForeignGroups = hadNoLineage && driver.core.groups.size > 0;
+      if (hasNoMembers && hasForeignGroups) members.write([]);
+      const wasNeverLinked = hasNoMembers && !hasForeignGroups;
+      protocol.membership.start({ ...start, wasNeverLinked }, effectsOf(driver, copy, standings));
+      protocol.outside.start(cause, (next) => outside.write({ cause: next }));
     },
     flush: async () =>
       void (await Promise.all([members, processes, copy, outside, standings].map((file) => file.flush()))),
   };
+}
+
+function effectsOf(driver: Driver, copy: JsonFile, standings: JsonFile): MembershipEffects {
+  const { transport } = driver.options;
+  const confirm = async (then: () => void): Promise<void> => {
+    if (!(await standings.flush()) || driver.isStopped) return;
+    then();
+    driver.core.flush();
+  };
+  return {
+    savePhase: (record, afterGroups) => copy.write(record, afterGroups),
+    saveStandings(value, then) {
+      standings.write(value, then !== undefined);
+      if (then !== undefined) void confirm(then);
+    },
+    forgetPeer: (id) => transport?.forgetPeer?.(id),
+    removedBy: () => transport?.bans?.removedBy,
+    approach: () => transport?.approach ?? "waits",
+  };
+}
+
+/** Whether the member of a storage was stopped during its first copy. */
+export async function isStoredCopying(storage: Pick<BaseGroupStorage, "readSecret">): Promise<boolean> {
+  const bytes = await storage.readSecret(FIRST_COPY_FILE);
+  try {
+    return storedPhase(bytes && decodeJson(bytes))?.phase === "copying";
+  } catch {
+    // A node starts without a damaged record, too.
+    return false;
+  }
+}
+
+/** Releases up to 0.4.0 store only `groups`, which is above 0 exactly while a member is copying. */
+function storedPhase(stored: unknown, known: readonly PeerId[] = []): StoredPhase | undefined {
+  if (stored === undefined) return undefined;
+  const { phase, groups = 0, sources = known } = stored as Partial<StoredPhase>;
+  if (groups > 0) return { phase: "copying", groups, sources: strings(sources) };
+  return { phase: phase === "new" ? phase : "member", groups: 0, sources: [] };
 }
 
 const NO_LINEAGE: FormerLineage = { vouched: [], isClosed: false };
@@ -100,13 +141,15 @@ function strings(list: unknown): string[] {
 class JsonFile {
   readonly #driver: Driver;
   readonly #name: SecretName;
-  #writing = Promise.resolve();
-  #unsaved: unknown;
-  #hasFailed = false;
-  /** Whether `read` has found no file. */
-  wasAbsent = false;
+  readonly #after: JsonFile | undefined;
+  #writing = Promise.resolve(true);
+  #unsaved: { readonly value: unknown; readonly afterGroups: boolean } | undefined;
+  /** Whether `read` has found no file, and none was written since. */
+  isAbsent = false;
 
-  constructor(driver: Driver, name: SecretName) {
+  /** @param after a file that must exist first, if it is being written */
+  constructor(driver: Driver, name: SecretName, after?: JsonFile) {
+    this.#after = after;
     this.#driver = driver;
     this.#name = name;
   }
@@ -115,7 +158,7 @@ class JsonFile {
   async read<Value>(parse: (stored: unknown) => Value): Promise<Value | undefined> {
     try {
       const bytes = await this.#driver.storage.readSecret(this.#name);
-      this.wasAbsent = bytes === undefined;
+      this.isAbsent = bytes === undefined;
       return parse(bytes && decodeJson(bytes));
     } catch (error) {
       this.#failed(error);
@@ -123,33 +166,30 @@ class JsonFile {
     }
   }
 
-  write(value: unknown): void {
-    this.#unsaved = value;
+  /** With `afterGroups`, all groups are synced first, because the value says something about them. */
+  write(value: unknown, afterGroups = false): void {
+    this.#unsaved = { value, afterGroups: afterGroups || this.#unsaved?.afterGroups === true };
     void this.flush();
   }
 
-  /** Resolves to whether the value, or a later one, was stored. */
-  async save(value: unknown): Promise<boolean> {
-    this.#unsaved = value;
-    await this.flush();
-    return !this.#hasFailed;
-  }
-
-  flush(): Promise<void> {
+  /** Resolves to whether the latest value is stored. */
+  flush(): Promise<boolean> {
     return (this.#writing = this.#writing.then(() => this.#save()));
   }
 
-  async #save(): Promise<void> {
-    const value = this.#unsaved;
-    if (value === undefined) return;
-    this.#unsaved = undefined;
+  async #save(): Promise<boolean> {
+    const [driver, unsaved] = [this.#driver, this.#unsaved];
+    if (unsaved === undefined) return true;
+    if (this.#after?.isAbsent === true && !(await this.#after.flush())) return false;
     try {
-      await writeSecret(this.#driver.storage, this.#name, encodeJson(value));
-      this.#hasFailed = false;
+      if (unsaved.afterGroups) await driver.settled().then(() => driver.storage.sync());
+      await writeSecret(driver.storage, this.#name, encodeJson(unsaved.value));
+      this.isAbsent = false;
+      if (this.#unsaved === unsaved) this.#unsaved = undefined;
+      return true;
     } catch (error) {
-      this.#hasFailed = true;
-      this.#unsaved ??= value;
       this.#failed(error);
+      return false;
     }
   }
 

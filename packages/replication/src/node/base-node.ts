@@ -171,6 +171,7 @@ export class BaseNode implements AsyncDisposable {
    * this node's stable storage. The subdocuments of a Yjs document go with it. Deleting an unknown or deleted group succeeds. Rejects with `NO_MEMBERSHIP`,
    * `STORAGE_FAILED` or `CLOSED`, and on abort with the signal's reason, which does not undo the deletion.
    *
+   * A member first asks its connected peers about a group that it lacks, and rejects with `TIMEOUT` if the group does not arrive.
    * A client needs the access level `delete` (`FORBIDDEN`), and a connection for a group that it does not have
    * (`UNKNOWN_GROUP`).
    */

@@ -14,6 +14,8 @@ export interface PeerStatus {
   readonly addresses: readonly string[];
   /** Whether the link passes through a relay. */
   readonly isRelayed: boolean;
+  /** Present if it is an ephemeral member, which counts for no acknowledgement and no read barrier. */
+  readonly isEphemeral?: true;
   /** The domains that it replicates; undefined means all. */
   readonly domains: readonly string[] | undefined;
   /** Events received from it that were new here. */

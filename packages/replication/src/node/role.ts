@@ -85,6 +85,8 @@ export interface Role extends HostEnvironment, LinkConditions {
   knowBelow?(id: GroupId, signal: AbortSignal | undefined, level?: ReadLevel): Promise<void>;
   /** Where the directory may lack stored groups: resolves once it has those below a selected id. */
   findBelow?(id: GroupId, signal: AbortSignal): Promise<void>;
+  /** Of a member: whether groups may be missing here that its peers have had for a while. */
+  isBehind?(): boolean;
   /** The end of `close`, after the driver has stopped. `isClean`: whether the storage took all that the node held. */
   leave(isClean: boolean): Promise<void>;
 }

@@ -19,6 +19,7 @@ import {
 } from "@coppice/storage";
 import { openStorage } from "@coppice/storage/registry";
 import { digestOf } from "@coppice/replication";
+import { isStoredCopying } from "@coppice/replication/internal";
 import { resolve } from "node:path";
 import { damageText } from "../damage-text.ts";
 import { ServerError } from "../error.ts";
@@ -295,8 +296,7 @@ async function useOne<R>(
 /** Whether a member was stopped before its first copy was complete. */
 export async function lacksFirstCopy(data: string, uri?: string): Promise<boolean> {
   await using storage = await openExisting(data, uri);
-  const record = await storage.readSecret("first-copy");
-  return record !== undefined && /"groups":[1-9]/.test(Buffer.from(record).toString());
+  return await isStoredCopying(storage);
 }
 
 /** Opens all that a directory has stored, or one storage by its URI. Throws `INVALID_OPTIONS` if a part is missing. */

@@ -41,6 +41,8 @@ export interface Facts extends MembersBody {
   /** Whether other machines can connect to the HTTP server. */
   readonly isHttpRemote: boolean;
   readonly isDraining: boolean;
+  /** What a node says that knows of its removal. */
+  readonly removal?: string | undefined;
   /** Why it is not caught up. */
   readonly catchingUp: string | undefined;
   /** Newest first. */
@@ -165,7 +167,9 @@ function* members(facts: Facts): Generator<Result> {
   const twice = facts.notices.find(({ code, at }) => code === "DUPLICATE_IDENTITY" && facts.now - at < RECENT_MS);
   if (twice !== undefined) yield error(`${duration(facts.now - twice.at)} ago: ${twice.message}`, "Stop the copy.");
   const absent = facts.members.filter(isMissing);
-  // A removed node is not told: its links just end.
+  if (facts.removal !== undefined)
+    return yield error(facts.removal, 'Run "coppice members" on another node. Add this one there again, or stop it.');
+  // A removed node is told only by a member that it reaches.
   if (absent.length > 1 && absent.length === facts.members.length - 1) {
     yield error(
       "this node reaches no other member, so what is written here stays here",

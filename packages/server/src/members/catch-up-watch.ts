@@ -1,4 +1,4 @@
-// Follows a node from its start until it has what its peers had.
+// Decides how long a node's catching up keeps it from being ready. Its phase has no time limit; its other lag has.
 import type { NodeInternals } from "@coppice/replication/internal";
 
 /** `serving`: ready unless far behind, or in its first copy. `caught-up`: ready once it has all that its peers had. */
@@ -32,7 +32,7 @@ export class CatchUpWatch {
   /** @param joining how a daemon was told of its cluster */
   constructor(node: NodeInternals, when: ReadyWhen, expectsPeers: boolean, joining?: Joining) {
     this.#node = node;
-    const isEmpty = node.firstCopy?.isNewMember === true && node.groupCount === 0;
+    const isEmpty = node.membership.joining === "new" && node.groupCount === 0;
     const firstLinkMs = isEmpty && joining !== undefined ? FIRST_LINK_MS[joining] : 0;
     this.#waitsForAll = when === "caught-up" || firstLinkMs > 0;
     this.#aloneMs = when === "serving" && firstLinkMs > 0 ? firstLinkMs : Math.max(ALONE_MS, firstLinkMs);
@@ -46,17 +46,17 @@ export class CatchUpWatch {
 
   /** Why the node should get no requests yet; undefined when it may. */
   look(): string | undefined {
-    if (this.#isDone) return undefined;
+    const { membership } = this.#node;
+    if (this.#isDone && membership.joining !== "copying") return undefined;
     const now = performance.now();
-    const { peers, isCompared, groups } = this.#node.backlog();
-    this.#node.completeComparisons();
-    const lacking = this.#node.firstCopy?.look();
-    if (lacking !== undefined) {
-      // The first copy alone decides when this wait ends.
+    const { peers, groups } = this.#node.backlog();
+    membership.survey.hasten();
+    if (this.#node.isCopying()) {
+      // The phase alone decides when this wait ends.
       this.#reason = undefined;
-      return describeFirstCopy(lacking, peers);
+      return describeFirstCopy(membership.lacking(), membership.survey.isLevel);
     }
-    if (peers > 0 && isCompared && groups === 0) {
+    if (this.#isDone || (peers > 0 && membership.survey.isLevel)) {
       this.#isDone = true;
       this.close();
       return undefined;
@@ -83,7 +83,7 @@ export class CatchUpWatch {
   }
 }
 
-function describeFirstCopy(lacking: number, peers: number): string {
-  if (peers === 0) return "the node's first copy is incomplete; start the other members, or remove those that are lost";
+function describeFirstCopy(lacking: number, isStuck: boolean): string {
+  if (isStuck) return "the node's first copy is incomplete; start the other members, or remove those that are lost";
   return `the node is catching up for the first time${lacking > 0 ? `; groups to go: ${lacking}` : ""}`;
 }

@@ -177,3 +177,29 @@ test("a single daemon reclaims its stock after a restart", { tags: "deep" }, asy
   await a.run("do", "shop/stock", "decrement");
   expect(await a.run("get", "shop/stock")).toBe("9\nexit 0");
 });
+
+test("a removed daemon refuses writes until it is added again, also after a restart", { tags: "deep" }, async () => {
+  const ofAnn = { name: "ann", allowAny: true };
+  const ann = await new TestDaemon().start(ofAnn);
+  const ofBob = { name: "bob", peer: [ann.address] };
+  const bob = await new TestDaemon().start(ofBob);
+  await ann.run("add", "count", "--ack", "1");
+  await bob.lists("bob self", "ann linked");
+  await bob.run("members", "remove", "ann");
+  await expect.poll(() => ann.run("doctor")).toContain("was removed from its cluster");
+  await Promise.all([ann.stop(), bob.stop()]);
+  await ann.start(ofAnn);
+  expect(await ann.run("add", "count")).toMatch(new RegExp(`members add ${ann.id}.*exit 8`, "s"));
+  expect(await ann.run("get", "count")).toBe("1\nexit 0");
+  await (await bob.start(ofBob)).run("members", "add", ann.address);
+  await ann.lists("ann self", "bob linked");
+  expect(await ann.run("add", "count", "--ack", "1")).toBe("2\nexit 0");
+});
+
+test("a daemon that is merely not admitted goes on writing", { tags: "deep" }, async () => {
+  const ann = await new TestDaemon().start({ allow: [] });
+  await ann.run("invite");
+  const bob = await new TestDaemon().start({ peer: [ann.address] });
+  for (let n = 0; n < 5; n++) expect(await bob.run("connect", ann.address)).toContain("exit 8");
+  expect(await bob.run("add", "count")).toBe("1\nexit 0");
+});

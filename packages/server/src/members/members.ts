@@ -155,7 +155,7 @@ export class Members implements AsyncDisposable {
     if (peer === this.#node.id) throw invalid("that is this node, which is a member already");
     if (name !== undefined) this.#checkName(peer, name);
     await this.#options.admission.add(peer, name);
-    this.#internals.standings?.expect(peer);
+    this.#internals.membership.standings?.expect(peer);
     this.#update();
     if (name !== undefined) await this.rename(peer, name);
     return peer;
@@ -198,11 +198,11 @@ export class Members implements AsyncDisposable {
   }
 
   #isGone(peer: string): boolean {
-    return this.#internals.standings?.isGone(peer) === true;
+    return this.#internals.membership.standings?.isGone(peer) === true;
   }
 
   #isEphemeral(peer: string): boolean {
-    return this.#internals.standings?.isEphemeral(peer) === true;
+    return this.#internals.membership.standings?.isEphemeral(peer) === true;
   }
 
   /** Names a member on all nodes. Throws `NOT_FOUND`, `INVALID_REQUEST`. */
@@ -264,8 +264,6 @@ export class Members implements AsyncDisposable {
       ...peers.filter(({ addresses }) => addresses.length > 0).map(({ id }) => id),
     ]);
     for (const peer of certain) this.#records.add(peer);
-    // A forced collection must also know the removed members that this node has never met.
-    for (const { peer, isBanned } of roll.entries()) if (isBanned) this.#internals.standings?.forget(peer);
     for (const { peer } of this.#records.all()) {
       if (roll.isBanned(peer) || this.#isGone(peer) || (roll.isRemoved(peer) && !certain.has(peer)))
         this.#records.delete(peer);

@@ -157,6 +157,10 @@ export class GroupDirectory implements Groups {
     return this.#rows.journalTails === 0 || index?.some(JOURNAL_TAIL) !== true;
   }
 
+  get hasJournalTails(): boolean {
+    return this.#rows.journalTails > 0;
+  }
+
   /** The groups with something to tell that are selected, of those that are wanted, as one index. */
   selected(
     name: string,

@@ -402,6 +402,11 @@ export class GroupTable {
     this.#environment.moved(group);
   }
 
+  /** Whether any group is being read or restored. */
+  get isLoading(): boolean {
+    return this.#queue.isBusy || this.#restoring.size > 0;
+  }
+
   #resume(group: Group): void {
     const waiting = this.#loading.get(group) ?? [];
     this.#loading.delete(group);

@@ -17,6 +17,10 @@ export class LoadQueue {
     this.#max = max;
   }
 
+  get isBusy(): boolean {
+    return this.#reading.size > 0;
+  }
+
   /** Reads a group that is loading, when it is its turn. One that waits already may become awaited. */
   add(group: Group, isAwaited: boolean): void {
     if (this.#reading.has(group) || this.#awaited.has(group)) return;

@@ -1,7 +1,8 @@
 // How far the comparison with one peer has come since the link came up.
+import type { Digest } from "@coppice/storage";
 
 /** Sections remembered of one peer. */
-const SECTIONS_MAX = 4096;
+export const SECTIONS_MAX = 4096;
 
 export interface SectionProgress {
   /** How many groups the larger side has, and how many more the peer has, as far as it has told. */
@@ -13,15 +14,19 @@ export interface SectionProgress {
   isCompared: boolean;
   /** Whether the peer has ever sent its list. */
   isListed?: true;
+  /** The last sum that was equal on both sides. */
+  equalSum?: Digest;
 }
 
-/** Read by `backlog.ts`, `listing.ts` and `first-copy.ts`; the protocol does not depend on it. */
+/** Read by `listing.ts` and the folder `membership`; the protocol does not depend on it. */
 export class PeerProgress {
   readonly #sections = new Map<string, SectionProgress>();
   /** Whether sums have come from the peer: from then on it is known which sections there are to compare. */
   hasSums = false;
   /** Since when a section waits to be compared, or its list was last asked for. */
   declare waitsSince: number | undefined;
+  /** Whether a listed group was not requested, because a program is asking for it. That question may stay unanswered. */
+  declare hasLeftToProbe: boolean | undefined;
   /** The keys of the fences behind requested lists that the peer has not answered. */
   readonly fences: Set<string> = new Set();
   lastFence = 0;
@@ -32,6 +37,18 @@ export class PeerProgress {
     section.groups = Math.max(ours, theirs ?? 0);
     section.lead = section.groups - ours;
     if (theirs !== undefined) section.reported = theirs;
+  }
+
+  /** The peer has said how many groups it has in a section. Only a later comparison shows which of them are missing here. */
+  announced(name: string, ours: number, theirs: number): void {
+    this.differs(name, ours, theirs);
+    this.of(name).isCompared = theirs === 0;
+  }
+
+  equalSums(): Map<string, Digest> {
+    return new Map(
+      [...this.#sections].flatMap(([name, { equalSum }]) => (equalSum ? [[name, equalSum] as const] : [])),
+    );
   }
 
   /** A page of the peer's list of a section has arrived. */

@@ -6,7 +6,7 @@ import { FRAGMENT_BYTES, Reassembly } from "../wire/frames.ts";
 import { type Limits, assumedMessageBytesMax } from "../limits.ts";
 import type { Group } from "../directory/group.ts";
 import type { Feature } from "../wire/features.ts";
-import type { Hello } from "../wire/messages.ts";
+import type { Hello, Status } from "../wire/messages.ts";
 import type { PeerMeter } from "./peer-meter.ts";
 import { PeerProgress } from "./peer-progress.ts";
 import { PeerRequests } from "./peer-requests.ts";
@@ -80,6 +80,8 @@ export class Peer {
   knowsSelections = false;
   /** Of a member that is ephemeral or leaving. It does not count as a replica. */
   declare isTransient: boolean | undefined;
+  /** What a member last said of itself. Releases up to 0.4.0 say nothing. */
+  declare status: Status | undefined;
   /** Whether the link joins a client and its server, and whether both also have the feature `leases`. */
   isClientLink = false;
   isLeased = false;
@@ -188,6 +190,16 @@ export class Peer {
   /** Whether it replicates single groups, and no domain. */
   get isPartial(): boolean {
     return this.hello?.domains?.length === 0;
+  }
+
+  /** False while a member says that its storage refuses writes. */
+  get canStore(): boolean {
+    return this.status?.storage !== "failing";
+  }
+
+  /** Whether it keeps what it confirms. A member that selects groups may let go of them. */
+  get isLasting(): boolean {
+    return this.hello !== undefined && !this.isPartial && !this.isTransient;
   }
 
   /** Whether it is to hear of a group. */

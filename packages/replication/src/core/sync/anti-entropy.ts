@@ -84,6 +84,7 @@ export class AntiEntropy {
       if (sum !== undefined && sum.groups === ours.groups && equalDigest(sum.digest, ours.digest)) {
         equal.push(ours);
         peer.progress.compared(name);
+        peer.progress.of(name).equalSum = sum.digest;
         if (index === undefined) continue;
         this.#core.equal(peer, section);
         // A journal that is still to be read may hold own writes that are not in the sum.

@@ -11,7 +11,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Known, Standing } from "../wire/messages.ts";
-import type { KnownMembers } from "./known-members.ts";
+import type { KnownMembers } from "../membership/known-members.ts";
 import type { Lineage } from "./lineage.ts";
 import type { Stability, StabilityReport } from "./stability.ts";
 

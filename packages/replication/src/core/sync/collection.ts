@@ -18,7 +18,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import { Census, type CensusReport } from "./census.ts";
 import type { Rosters } from "./closed-membership.ts";
-import { KnownMembers } from "./known-members.ts";
+import type { KnownMembers } from "../membership/known-members.ts";
 import { Lineage } from "./lineage.ts";
 import type { Stability } from "./stability.ts";
 
@@ -66,15 +66,11 @@ export class Collection {
   #strangers: readonly PeerId[] = [];
   #waitedBeats = 0;
 
-  constructor(environment: CollectionEnvironment, stability: Stability) {
+  constructor(environment: CollectionEnvironment, stability: Stability, known: KnownMembers) {
     this.#environment = environment;
     const { core, self } = environment;
-    this.known = new KnownMembers(core);
+    this.known = known;
     this.census = new Census({ core, self, stability, known: this.known, lineage: this.lineage });
-  }
-
-  greet(peer: Peer): void {
-    this.known.add(peer.id);
   }
 
   /** A group was loaded, or has changed. */

@@ -2,6 +2,7 @@
 import { VersionVector } from "@coppice/crdt";
 import type { Group } from "../directory/group.ts";
 import type { Run } from "../events/run.ts";
+import type { Membership } from "../membership/membership.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
@@ -16,12 +17,12 @@ export interface Storing {
 }
 
 export class Confirmations {
-  /** Whether this member is ephemeral or leaving. It then acknowledges nothing to members, so no version counts it. */
-  isTransient = false;
+  readonly #membership: Membership;
   readonly #core: CoreEnvironment;
   readonly #storing: Storing;
 
-  constructor(core: CoreEnvironment, storing: Storing) {
+  constructor(core: CoreEnvironment, storing: Storing, membership: Membership) {
+    this.#membership = membership;
     this.#core = core;
     this.#storing = storing;
   }
@@ -29,7 +30,8 @@ export class Confirmations {
   /** Acknowledges a run to a peer once it is committed here, and with `wantsDurable` once it is on stable storage. */
   answer(peer: Peer, group: Group, run: Pick<Run, "actor" | "lastSeq">, wantsDurable: boolean): void {
     if (group.vector.get(run.actor) < run.lastSeq) return;
-    if (this.isTransient && this.#core.peers.members.has(peer.id)) return;
+    // A member that is ephemeral or leaving acknowledges nothing to members, so no version counts it.
+    if (this.#membership.isTransient && this.#core.peers.members.has(peer.id)) return;
     const { epoch, key, engine } = group;
     const { actor, lastSeq: seq } = run;
     let isStored = false;

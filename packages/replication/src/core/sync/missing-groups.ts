@@ -33,6 +33,7 @@ export class MissingGroups {
   listed(peer: Peer, { covers }: Pick<Section, "covers">, hashes: Iterable<number>): void {
     const { requests } = peer;
     for (const hash of hashes) {
+      if (requests.probed.has(hash)) peer.progress.hasLeftToProbe = true;
       if (requests.wanted.has(hash) || requests.refused.has(hash) || requests.probed.has(hash)) continue;
       if (requests.listed.size < LISTED_MAX) requests.listed.set(hash, covers);
       else requests.hasSkipped = true;

@@ -15,22 +15,18 @@ import { type Group, refOf } from "../directory/group.ts";
 import type { GroupEngine } from "../group/engine.ts";
 import { stateToKeep } from "../group/kept-state.ts";
 import { spansRestore } from "../group/restored-epoch.ts";
+import type { Membership } from "../membership/membership.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Approach, GroupRef, Message, Objection } from "../wire/messages.ts";
 import type { AntiEntropy } from "./anti-entropy.ts";
-import { backlogOf } from "./backlog.ts";
-import type { KnownMembers } from "./known-members.ts";
 
 /** Why a node is outside. */
 export type OutsideCause = "new" | "removed";
 
-export interface OutsideEnvironment {
-  approach(): Approach;
-  /** Stores the cause for the next run. */
-  save(cause: OutsideCause | undefined): void;
-}
+/** Stores the cause for the next run. */
+type SaveCause = (cause: OutsideCause | undefined) => void;
 
 /** What this class needs of a member's core. */
 interface RoleEnvironment {
@@ -58,8 +54,8 @@ interface Outsider {
 
 export class OutsideDeletions {
   readonly #role: RoleEnvironment;
-  readonly #known: KnownMembers;
-  #environment: OutsideEnvironment | undefined;
+  readonly #membership: Membership;
+  #save: SaveCause | undefined;
   #cause: OutsideCause | undefined;
   #isSaved = false;
   /** Listed at the first link, because later deletions are those of a member. */
@@ -71,15 +67,15 @@ export class OutsideDeletions {
   /** By group key, the epochs that have come from outside. */
   readonly #suspect = new Map<string, number>();
 
-  constructor(role: RoleEnvironment, known: KnownMembers) {
+  constructor(role: RoleEnvironment, membership: Membership) {
     this.#role = role;
-    this.#known = known;
+    this.#membership = membership;
   }
 
-  start(environment: OutsideEnvironment, saved: OutsideCause | undefined, isNew: boolean): void {
-    this.#environment = environment;
+  start(saved: OutsideCause | undefined, save: SaveCause): void {
+    this.#save = save;
     this.#isSaved = saved !== undefined;
-    this.#cause = saved ?? (isNew ? "new" : undefined);
+    this.#cause = saved ?? (this.#membership.wasNeverLinked ? "new" : undefined);
     // The last run had a link, so the deletions of this run are those of a member.
     if (saved === "new") this.#own = { cause: saved, epochs: this.#laterEpochs() };
   }
@@ -110,14 +106,14 @@ export class OutsideDeletions {
 
   #setCause(cause: OutsideCause | undefined): void {
     this.#cause = cause;
-    if (cause !== undefined || this.#isSaved) this.#environment?.save(cause);
+    if (cause !== undefined || this.#isSaved) this.#save?.(cause);
     this.#isSaved = cause !== undefined;
   }
 
   /** Call it with each hello, and so before any message about a group. Released members skip what it sends. */
   greeted(peer: Peer): void {
-    if (this.#environment === undefined) return;
-    if (!this.#known.ids.has(peer.id) && this.#role.core.groups.size > 0) this.#strangers.add(peer);
+    if (this.#save === undefined) return;
+    if (!this.#membership.known.ids.has(peer.id) && this.#role.core.groups.size > 0) this.#strangers.add(peer);
     if (this.#cause === undefined) return;
     if (this.#own === undefined) {
       this.#own = { cause: this.#cause, epochs: this.#laterEpochs() };
@@ -125,7 +121,7 @@ export class OutsideDeletions {
     }
     if (this.#own.epochs.size === 0) return this.#setCause(undefined);
     this.#announced.set(peer, this.#own);
-    peer.post(encodeAnyMessage({ kind: "outside", approach: this.#environment.approach() }));
+    peer.post(encodeAnyMessage({ kind: "outside", approach: this.#membership.approach }));
   }
 
   /** An operator's restore is meant for the whole cluster. */
@@ -137,6 +133,7 @@ export class OutsideDeletions {
     return epochs;
   }
 
+  /** Unlike a first copy, this ends with the first peer that is fetched: that peer has had its chance to object. */
   tick(): void {
     const { members } = this.#role.core.peers;
     for (const peer of this.#strangers) {
@@ -150,8 +147,8 @@ export class OutsideDeletions {
 
   /** Of two servers that both were always alone, the one that dials joins the other. */
   onOutside(peer: Peer, approach: Approach): void {
-    const hasMembers = [...this.#known.ids].some((id) => id !== peer.id);
-    const isDialled = approach === "dials" && this.#environment?.approach() !== "dials";
+    const hasMembers = [...this.#membership.known.ids].some((id) => id !== peer.id);
+    const isDialled = approach === "dials" && this.#membership.approach !== "dials";
     this.#outsiders.set(peer, { joins: hasMembers || isDialled || approach === "pairs", upheld: new Map() });
   }
 
@@ -240,8 +237,7 @@ export class OutsideDeletions {
 
   #isCompared(peer: Peer): boolean {
     // A member that selects groups may never compare.
-    if (peer.isPartial || this.#role.core.selection.isPartial) return peer.hello !== undefined;
-    const { isCompared, groups } = backlogOf([peer]);
-    return isCompared && groups === 0;
+    if (this.#role.core.selection.isPartial) return peer.hello !== undefined;
+    return peer.canStore && !this.#membership.survey.awaits(peer);
   }
 }

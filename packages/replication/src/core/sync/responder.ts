@@ -2,7 +2,7 @@
 import { type Dot, VersionVector } from "@coppice/crdt";
 import { type Acknowledgements, encodeEvents, wantedFor } from "./acknowledgements.ts";
 import { HeardRequests } from "./early-requests.ts";
-import { Newcomer } from "./newcomer.ts";
+import type { Newcomer } from "./newcomer.ts";
 import { Repairs } from "./repairs.ts";
 import { Responses } from "./responses.ts";
 import { type SentResponse, SentResponses } from "./sent-responses.ts";
@@ -83,11 +83,12 @@ export class Responder {
     acknowledgements: Acknowledgements,
     hello: (peer: Peer) => Hello,
     random: () => number,
+    newcomer: Newcomer,
   ) {
     this.transfers = new Transfers(core, random);
     this.sent = new SentResponses({ hello, arrived: (...what) => this.transfers.outgoing.arrived(...what) });
     this.summaries = new Summaries(core.smallStateBytes);
-    this.newcomer = new Newcomer(core);
+    this.newcomer = newcomer;
     this.#core = core;
     this.#antiEntropy = antiEntropy;
     this.repairs = new Repairs(core, antiEntropy);

@@ -22,7 +22,9 @@ import {
 import {
   APPROACHES,
   CHECKSUM_BUCKETS_MAX,
+  JOINING_PHASES,
   STANDING_STATES,
+  STORAGE_STATES,
   type Bundle,
   type Check,
   type Checksums,
@@ -35,6 +37,7 @@ import {
   type Standing,
   type StandingsMessage,
   type State,
+  type Status,
 } from "./messages.ts";
 import { CELL_WORDS } from "./sketch.ts";
 
@@ -88,6 +91,8 @@ function writeAny(writer: Writer, message: Message): void {
       return message.vector.encode(writer);
     case "standings":
       return writeStandings(writer, message);
+    case "status":
+      return writeStatus(writer, message);
     case "users":
       return writeStrings(writer, message.users);
     case "limit":
@@ -140,6 +145,8 @@ function readAny(reader: Reader, kind: string | undefined): Message | undefined 
         isTransient: readFlag(reader),
         standings: readMany(reader, 5, readStanding),
       };
+    case "status":
+      return readStatus(reader);
     case "select":
     case "credential":
     case "selections":
@@ -210,6 +217,30 @@ function writeMembers(writer: Writer, members: readonly Member[]): void {
     writeStrings(writer, addresses);
     writeStrings(writer, domains);
   }
+}
+
+function writeStatus(writer: Writer, { isQuestion, phase, storage, expected, hops, members, domains }: Status): void {
+  writer.byte(Number(isQuestion));
+  writer.byte(JOINING_PHASES.indexOf(phase));
+  writer.byte(STORAGE_STATES.indexOf(storage));
+  for (const count of [expected, hops, members, domains.length]) writer.uint(count);
+  for (const [name, groups] of domains) {
+    writer.string(name);
+    writer.uint(groups);
+  }
+}
+
+function readStatus(reader: Reader): Status {
+  return {
+    kind: "status",
+    isQuestion: readFlag(reader),
+    phase: JOINING_PHASES[reader.uintMax(JOINING_PHASES.length - 1, "a phase")] ?? "member",
+    storage: STORAGE_STATES[reader.uintMax(STORAGE_STATES.length - 1, "a state of storage")] ?? "sound",
+    expected: reader.uint(),
+    hops: reader.uint(),
+    members: reader.uint(),
+    domains: readMany(reader, 2, () => [readDomain(reader), reader.uint()] as const),
+  };
 }
 
 function writeStandings(writer: Writer, { isReply, isTransient, standings }: StandingsMessage): void {

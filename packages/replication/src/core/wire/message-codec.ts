@@ -73,6 +73,7 @@ const KINDS = [
   "outside",
   "objection",
   "standings",
+  "status",
 ];
 const INTENTS: readonly VectorIntent[] = ["ask", "answer", "tell"];
 const REPAIRED = 1;
@@ -88,7 +89,7 @@ let kept = new Writer(1024);
 export type CommonMessage = Exclude<
   Message,
   | ServerMessage
-  | { kind: "outside" | "objection" | "standings" }
+  | { kind: "outside" | "objection" | "standings" | "status" }
   | {
       kind: "limit" | "heartbeat" | "links" | "list" | "state" | "check" | "checksums" | "sketch" | "members" | "known";
     }

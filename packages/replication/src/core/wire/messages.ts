@@ -46,6 +46,7 @@
  * | 37   | outside   | byte (`APPROACHES`): the sender has deleted groups before it joined (`outside-deletions.ts`) |
  * | 38   | objection | byte overruled, group, vector: this content stays; if overruled, this later epoch counts    |
  * | 39   | standings | byte reply, byte transient, uint n, n * (string peer, uint serial, byte state, byte ephemeral, strings processes) |
+ * | 40   | status    | byte question, byte phase, byte storage, uint expected, uint hops, uint members, uint n, n * (string domain, uint groups) |
  *
  * Between members with the feature `sparse-relay`, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
  * With the feature `leases`, a client's `presence` and `broadcast` may end with an empty `via` and `byte delay` (`DELAYS`).
@@ -305,7 +306,7 @@ export interface Known {
 /** `lost`: an ephemeral member has been silent for long. At equal serials, the later state wins. */
 export const STANDING_STATES = ["active", "lost", "left"] as const;
 
-/** What the cluster knows of a member that is ephemeral or has left; see `member/standings.ts`. */
+/** What the cluster knows of a member that is ephemeral or has left; see `membership/standings.ts`. */
 export interface Standing {
   readonly peer: PeerId;
   readonly serial: number;
@@ -322,6 +323,26 @@ export interface StandingsMessage {
   /** The sender is ephemeral or leaving. */
   readonly isTransient: boolean;
   readonly standings: readonly Standing[];
+}
+
+export const JOINING_PHASES = ["new", "copying", "member"] as const;
+export type JoiningPhase = (typeof JOINING_PHASES)[number];
+/** `reading`: after a crash, journals hold events that are in no digest yet. */
+export const STORAGE_STATES = ["sound", "reading", "failing"] as const;
+
+/** What a member says of itself, after each hello and each change; see `membership/status-exchange.ts`. */
+export interface Status {
+  readonly kind: "status";
+  /** Whether the receiver is to send its own. */
+  readonly isQuestion: boolean;
+  readonly phase: JoiningPhase;
+  readonly storage: (typeof STORAGE_STATES)[number];
+  /** Of a first copy, and otherwise 0: how many groups it expects, and `FirstCopy.hops`. */
+  readonly expected: number;
+  readonly hops: number;
+  /** How many lasting members it knows, including itself. */
+  readonly members: number;
+  readonly domains: readonly (readonly [name: string, groups: number])[];
 }
 
 /** A question at which point of a group's history the receiver is, or the answer: its frontier. */
@@ -462,6 +483,7 @@ export type Message =
   | Outside
   | Objection
   | StandingsMessage
+  | Status
   | PointMessage
   | Sketch
   | More

@@ -83,9 +83,20 @@ export class Consistency {
     grant.checkValid();
   }
 
+  /** Call it before a request relies on the absence of a group. A member that is catching up asks its peers, and may fail with `TIMEOUT`. */
+  async confirmAbsence(id: GroupId, grant: Grant): Promise<void> {
+    const context = this.#context;
+    const absent = new NodeInternals(context.node).absentGroups;
+    if (absent?.isBehind !== true || !absent.isInDoubt(id)) return;
+    await withDeadline(context, this.#timeoutMs, (signal) => absent.fetch(id, signal));
+    grant.checkValid();
+  }
+
   /** {@link reach}, and then {@link findGroup}. */
   async find(text: string, grant: Grant): Promise<GroupStatus> {
-    await this.reach(parseGroupId(text), grant);
+    const id = parseGroupId(text);
+    await this.reach(id, grant);
+    await this.confirmAbsence(id, grant);
     return findGroup(this.#context, text);
   }
 

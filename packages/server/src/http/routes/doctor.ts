@@ -104,6 +104,7 @@ async function gatherFacts(app: FastifyInstance, context: DiagnosisContext): Pro
     certificateEnd: certificateEnd(app),
     isHttpRemote: isHttpRemote(app),
     isDraining: readiness.isDraining,
+    removal: internals.membership.phase === "removed" ? internals.membership.refusal()?.message : undefined,
     catchingUp: readiness.catchUp.look(),
     notices: context.notices?.latest(Number.POSITIVE_INFINITY) ?? [],
     backups: context.backups?.status(),

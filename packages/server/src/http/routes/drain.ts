@@ -137,7 +137,7 @@ function missingMembers({ members }: RouteContext, internals: NodeInternals): re
   const linked = new Set(internals.links().map(({ id }) => id));
   // The list may not have noticed yet that the last link has ended.
   const listed = members?.list().filter((member) => (linked.size === 0 ? member.state !== "self" : isMissing(member)));
-  return listed?.filter(({ ephemeral }) => !ephemeral).map(displayName) ?? internals.absentMembers();
+  return listed?.filter(({ ephemeral }) => !ephemeral).map(displayName) ?? internals.membership.absent();
 }
 
 function notDrained(obstacle: string = "the storage has not synced"): ReplicationError {

@@ -39,7 +39,7 @@ export function exportRoutes(app: FastifyInstance, context: RouteContext, storag
       const selection = prefix === undefined ? {} : { prefix };
       const internals = new NodeInternals(context.node);
       // No refusal: after the loss of its peers, this part is all that can be saved.
-      if (internals.firstCopy?.isIncomplete() === true) void reply.header("first-copy", "incomplete");
+      if (internals.isCopying()) void reply.header("first-copy", "incomplete");
       const chunks = internals.export(checkedSource(storage, context, grant), {
         ...selection,
         history,

@@ -135,6 +135,7 @@ function deletionRoute(app: FastifyInstance, context: RouteContext): void {
       const id = parseGroupId(params.id);
       const consistency = new Consistency(context, headers);
       await consistency.reach(id, grant);
+      await consistency.confirmAbsence(id, grant);
       const checked = context.userWrites.isChecked(grant.user, id) ? "deletion" : undefined;
       await conditionally(context, id, headers, () => deleteGroup(context, params.id, headers, grant), checked);
       consistency.answer(reply, () => internals.epochToken(id));

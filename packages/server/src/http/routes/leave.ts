@@ -43,7 +43,7 @@ export function leaveRoute(app: FastifyInstance, context: RouteContext, members:
         try {
           return await internals.leave({ timeoutMs, signal, onProgress });
         } finally {
-          if (internals.standings?.hasLeft === true) finished(reply.raw, () => members.left.abort("leave"));
+          if (internals.membership.phase === "left") finished(reply.raw, () => members.left.abort("leave"));
           else readiness.isDraining = wasDraining;
         }
       });

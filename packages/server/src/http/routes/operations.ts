@@ -152,6 +152,10 @@ export function operationRoutes(app: FastifyInstance, context: RouteContext): vo
           await context.fleet?.find(id);
         if (former === undefined) await consistency.reach(id, grant);
         else void reply.header("idempotent-replayed", "true");
+        // Other writes merge with a group that arrives later.
+        const hasCondition = (headers["if-match"] ?? headers["if-none-match"]) !== undefined;
+        if (hasCondition || (body.type ?? context.domains.typeOf(id)) === undefined)
+          await consistency.confirmAbsence(id, grant);
         const request = { ...body, timeoutMs: consistency.timeoutMs };
         const { sessionToken, ...answer } =
           former === undefined

@@ -44,7 +44,7 @@ export class Readiness {
   #reason(): string | undefined {
     return this.#internals.isClockAhead
       ? "the node's clock is far ahead or was reset, so it refuses writes"
-      : this.catchUp.look();
+      : (this.#internals.membership.refusal()?.message ?? this.catchUp.look());
   }
 
   /** Fails unless writes reach the storage. */

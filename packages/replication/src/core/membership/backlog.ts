@@ -21,6 +21,12 @@ export function backlogOf(linked: Iterable<Peer>): Backlog {
   return { peers: peers.length, isCompared, groups: Math.max(0, ...peers.map(owed)) };
 }
 
+/** Whether all these peers are compared, and have nothing that is missing here. */
+export function hasNothingToFetch(linked: Iterable<Peer>): boolean {
+  const { isCompared, groups } = backlogOf(linked);
+  return isCompared && groups === 0;
+}
+
 function owed({ requests, progress }: Peer): number {
   const unlisted = progress.open.reduce((sum, [, { lead }]) => sum + lead, 0);
   return Math.max(unlisted, requests.listed.size + requests.offers.size + requests.open + requests.deferred.size);

@@ -4,12 +4,12 @@
  * Members exchange all standings on a new link, and pass on each change, so a member that was down learns them from any other. The
  * higher serial wins. A member that finds a wrong standing of itself publishes a later one, which is also how it returns.
  */
-import type { MemberProtocol, StandingsPart } from "../core/member-protocol.ts";
-import type { Peer } from "../core/peers/peer.ts";
-import { encodeAnyMessage } from "../core/wire/member-codec.ts";
-import { STANDING_STATES, type Standing, type StandingsMessage } from "../core/wire/messages.ts";
-import type { Driver } from "../node/driver.ts";
-import type { PeerId } from "../transport.ts";
+import type { PeerId } from "../../transport.ts";
+import type { CoreEnvironment } from "../peers/core-environment.ts";
+import type { Peer } from "../peers/peer.ts";
+import { encodeAnyMessage } from "../wire/member-codec.ts";
+import { STANDING_STATES, type Standing, type StandingsMessage } from "../wire/messages.ts";
+import type { KnownMembers } from "./known-members.ts";
 
 /** In heartbeats: how often an ephemeral member renews its standing, and how long one lasts without that or a link. */
 const RENEW_BEATS = 15;
@@ -25,94 +25,95 @@ export interface StoredStandings {
   readonly forgotten: readonly PeerId[];
 }
 
-export interface StandingsFile {
-  readonly stored: StoredStandings | undefined;
-  /** Resolves to whether it was stored. */
-  save(value: StoredStandings): Promise<boolean>;
+export interface StandingsEffects {
+  /** Calls `then` once the value is on stable storage, with the groups that this node holds now. */
+  saveStandings(value: StoredStandings, then?: () => void): void;
+  /** See `Transport.forgetPeer`. */
+  forgetPeer(id: PeerId): void;
 }
 
-export class Standings implements StandingsPart {
+interface StandingsEnvironment {
+  readonly core: CoreEnvironment;
+  readonly self: PeerId;
+  readonly rosters: ReadonlyMap<string, readonly PeerId[]>;
+  readonly known: KnownMembers;
+  /** See `Membership`. */
+  readonly own: { readonly phase: string; readonly isEphemeral: boolean; readonly isTransient: boolean };
+  readonly effects: StandingsEffects;
+  vouched(): readonly string[];
+}
+
+export class Standings {
   /** The peers that have stored that this node has left. */
   readonly confirmed: Set<PeerId> = new Set();
-  readonly #driver: Driver;
-  readonly #members: MemberProtocol;
-  readonly #file: StandingsFile;
-  readonly #isEphemeral: boolean;
+  readonly #environment: StandingsEnvironment;
+  readonly #linked: ReadonlyMap<PeerId, Peer>;
   readonly #all: Map<PeerId, Standing>;
-  readonly #forgotten: Set<PeerId>;
   /** The heartbeat at which each standing last changed, or its member was last linked. */
   readonly #heardAt = new Map<PeerId, number>();
   /** Peers whose queue had no room for a message. */
   readonly #behind = new WeakSet<Peer>();
-  #state: Standing["state"] = "active";
   #beats = 0;
   #correctedAt = -1;
 
-  constructor(driver: Driver, members: MemberProtocol, file: StandingsFile) {
-    this.#driver = driver;
-    this.#members = members;
-    this.#file = file;
-    this.#isEphemeral = members.confirmations.isTransient = driver.options.ephemeral === true;
-    this.#all = new Map(file.stored?.standings.map((standing) => [standing.peer, standing]));
-    this.#forgotten = new Set(file.stored?.forgotten);
-    members.collection.known.standings = this.#all;
-    if (this.#isEphemeral || this.#isMisrepresented()) this.#publish();
-    for (const id of members.collection.known.ids) this.release(id);
+  constructor(environment: StandingsEnvironment, stored: StoredStandings | undefined) {
+    const { core, known, own } = environment;
+    this.#environment = environment;
+    this.#linked = core.peers.members;
+    this.#all = known.standings;
+    for (const standing of stored?.standings ?? []) this.#all.set(standing.peer, standing);
+    for (const id of stored?.forgotten ?? []) known.forgotten.add(id);
+    if (own.isEphemeral || this.#isMisrepresented()) this.#publish();
+    for (const id of known.ids) this.release(id);
   }
 
-  get hasLeft(): boolean {
-    return this.#state === "left";
+  get #state(): Standing["state"] {
+    return this.#environment.own.phase === "left" ? "left" : "active";
   }
 
   isEphemeral(id: PeerId): boolean {
-    return id === this.#driver.id ? this.#isEphemeral : this.#all.get(id)?.isEphemeral === true;
+    const { self, own, known } = this.#environment;
+    return id === self ? own.isEphemeral : known.isEphemeral(id);
   }
 
   isGone(id: PeerId): boolean {
-    return id !== this.#driver.id && this.#members.collection.known.isGone(id);
+    return id !== this.#environment.self && this.#environment.known.isGone(id);
   }
 
-  /** The members that have left, were lost, or were forgotten. */
-  former(): PeerId[] {
-    return [...this.#forgotten, ...[...this.#all.keys()].filter((id) => this.isGone(id))];
-  }
-
-  /** Records that an operator has declared a member gone. This node need not have met it. */
-  forget(id: PeerId): void {
-    if (this.#forgotten.has(id) || this.#driver.core.peers.has(id)) return;
-    this.#forgotten.add(id);
-    void this.#save();
+  /** Records that an operator has declared a member gone. This node need not have met it. Returns as `Node.forgetMember` does. */
+  forget(id: PeerId): boolean {
+    const { self, known } = this.#environment;
+    if (id === self || this.#linked.has(id)) return false;
+    if (!known.forgotten.has(id)) {
+      known.forgotten.add(id);
+      this.#save();
+    }
+    return known.forget(id);
   }
 
   /** An operator has added a member, which may have been gone. */
   expect(id: PeerId): void {
     const known = this.#all.get(id);
-    if (known === undefined || this.#driver.core.peers.has(id)) return;
+    if (known === undefined || this.#linked.has(id)) return;
     this.#merge([{ ...known, serial: known.serial + 1, state: "active", isEphemeral: false }]);
   }
 
-  /** While this node is leaving, its peers do not count on it. Two members that leave together would otherwise rely on each other. */
-  setLeaving(isLeaving: boolean): void {
-    this.#members.confirmations.isTransient = isLeaving || this.#isEphemeral;
-    for (const peer of this.#driver.core.peers.values()) this.#send(peer, []);
-  }
-
-  /** Announces that peers hold all events of this node. The process must never write again. */
-  retire(): void {
-    this.#state = "left";
-    this.#publish();
+  /** Tells the peers of a step in leaving. */
+  announce(): void {
+    if (this.#state === "left") this.#publish();
+    else for (const peer of this.#linked.values()) this.#send(peer, []);
   }
 
   /** Stops waiting for a member and dialling it, if it is gone. */
   release(id: PeerId): void {
     if (!this.isGone(id)) return;
-    this.#members.collection.known.forget(id);
-    this.#driver.options.transport?.forgetPeer?.(id);
+    this.#environment.known.forget(id);
+    this.#environment.effects.forgetPeer(id);
   }
 
   greeted(peer: Peer): void {
-    const own = this.#all.get(this.#driver.id);
-    if (this.#members.confirmations.isTransient) this.#send(peer, own === undefined ? [] : [own]);
+    const own = this.#all.get(this.#environment.self);
+    if (this.#environment.own.isTransient) this.#send(peer, own === undefined ? [] : [own]);
   }
 
   greet(peer: Peer): void {
@@ -121,29 +122,24 @@ export class Standings implements StandingsPart {
 
   take(from: Peer, { isReply, isTransient, standings }: StandingsMessage): void {
     from.isTransient = isTransient;
-    if (isReply && this.hasLeft) this.confirmed.add(from.id);
+    if (isReply && this.#state === "left") this.confirmed.add(from.id);
     this.#merge(standings, from);
     this.#correct();
-    if (standings.some(({ peer, state }) => peer === from.id && state === "left")) void this.#confirm(from);
-  }
-
-  async #confirm(peer: Peer): Promise<void> {
-    if (!(await this.#save()) || this.#driver.isStopped) return;
-    this.#send(peer, [], true);
-    this.#driver.core.flush();
+    if (standings.some(({ peer, state }) => peer === from.id && state === "left"))
+      this.#save(() => this.#send(from, [], true));
   }
 
   beat(): void {
-    const { id, core } = this.#driver;
+    const { self, own } = this.#environment;
     this.#beats++;
-    for (const peer of core.peers.values()) if (this.#behind.delete(peer)) this.#send(peer, [...this.#all.values()]);
-    if (this.hasLeft || (this.#isEphemeral && this.#beats % RENEW_BEATS === 0)) this.#publish();
+    for (const peer of this.#linked.values()) if (this.#behind.delete(peer)) this.#send(peer, [...this.#all.values()]);
+    if (this.#state === "left" || (own.isEphemeral && this.#beats % RENEW_BEATS === 0)) this.#publish();
     this.#correct();
     const lost: Standing[] = [];
     for (const standing of this.#all.values()) {
       const { peer, isEphemeral, state } = standing;
-      if (!isEphemeral || state !== "active" || peer === id) continue;
-      if (core.peers.has(peer)) this.#heardAt.set(peer, this.#beats);
+      if (!isEphemeral || state !== "active" || peer === self) continue;
+      if (this.#linked.has(peer)) this.#heardAt.set(peer, this.#beats);
       else if (this.#isOld(peer)) lost.push({ ...standing, state: "lost" });
     }
     this.#merge(lost);
@@ -155,8 +151,8 @@ export class Standings implements StandingsPart {
   }
 
   #isMisrepresented(): boolean {
-    const own = this.#all.get(this.#driver.id);
-    return own !== undefined && (own.state !== this.#state || own.isEphemeral !== this.#isEphemeral);
+    const own = this.#all.get(this.#environment.self);
+    return own !== undefined && (own.state !== this.#state || own.isEphemeral !== this.#environment.own.isEphemeral);
   }
 
   /** At most once in a heartbeat, because two processes with one identity would contradict each other without end. */
@@ -167,11 +163,11 @@ export class Standings implements StandingsPart {
   }
 
   #publish(): void {
-    const { id: peer, options } = this.#driver;
+    const { self: peer, core, own } = this.#environment;
     // The time puts it after the standings of earlier runs that this storage does not have.
-    const serial = Math.max(Math.floor(options.now()), (this.#all.get(peer)?.serial ?? 0) + 1);
-    const processes = this.hasLeft ? this.#members.collection.lineage.vouched : [];
-    this.#merge([{ peer, serial, state: this.#state, isEphemeral: this.#isEphemeral, processes }]);
+    const serial = Math.max(Math.floor(core.wallNow()), (this.#all.get(peer)?.serial ?? 0) + 1);
+    const processes = this.#state === "left" ? this.#environment.vouched() : [];
+    this.#merge([{ peer, serial, state: this.#state, isEphemeral: own.isEphemeral, processes }]);
   }
 
   #merge(standings: readonly Standing[], from?: Peer): void {
@@ -189,14 +185,14 @@ export class Standings implements StandingsPart {
       // A renewal is not worth a write.
       hasChanged ||= told.state !== known?.state || told.isEphemeral !== known.isEphemeral;
     }
-    if (hasChanged) void this.#save();
-    if (news.length > 0) for (const peer of this.#driver.core.peers.values()) if (peer !== from) this.#send(peer, news);
+    if (hasChanged) this.#save();
+    if (news.length > 0) for (const peer of this.#linked.values()) if (peer !== from) this.#send(peer, news);
   }
 
   /** Ephemeral members go first: a member that has missed their end loses them by itself. */
   #prune(): void {
     if (this.#all.size <= GONE_MAX) return;
-    const named = new Set([...this.#driver.options.rosters.values()].flat());
+    const named = new Set([...this.#environment.rosters.values()].flat());
     const gone = [...this.#all.values()]
       .filter(({ peer }) => this.isGone(peer) && this.#isOld(peer) && !named.has(peer))
       .sort((a, b) => Number(a.isEphemeral) - Number(b.isEphemeral) || b.serial - a.serial);
@@ -207,7 +203,7 @@ export class Standings implements StandingsPart {
   }
 
   #send(peer: Peer, standings: readonly Standing[], isReply = false): void {
-    const head = { kind: "standings", isReply, isTransient: this.#members.confirmations.isTransient } as const;
+    const head = { kind: "standings", isReply, isTransient: this.#environment.own.isTransient } as const;
     for (let at = 0; at === 0 || at < standings.length; at += PER_MESSAGE) {
       if (peer.postIfRoom(encodeAnyMessage({ ...head, standings: standings.slice(at, at + PER_MESSAGE) }))) continue;
       // The flags may use the room for questions, because they must arrive before any further confirmation.
@@ -216,8 +212,12 @@ export class Standings implements StandingsPart {
     }
   }
 
-  #save(): Promise<boolean> {
-    return this.#file.save({ standings: [...this.#all.values()], forgotten: [...this.#forgotten].slice(-GONE_MAX) });
+  #save(then?: () => void): void {
+    const { known, effects } = this.#environment;
+    effects.saveStandings(
+      { standings: [...this.#all.values()], forgotten: [...known.forgotten].slice(-GONE_MAX) },
+      then,
+    );
   }
 }
 

@@ -7,8 +7,9 @@ import type { Standing } from "../wire/messages.ts";
 const KNOWN_MAX = 1000;
 
 export class KnownMembers {
-  /** `member/standings.ts` maintains them. */
-  standings: ReadonlyMap<PeerId, Standing> = new Map();
+  /** `Standings` maintains these two. The forgotten ones are those that an operator has declared gone on this node. */
+  readonly standings: Map<PeerId, Standing> = new Map();
+  readonly forgotten: Set<PeerId> = new Set();
   readonly #core: CoreEnvironment;
   readonly #ids = new Set<PeerId>();
   #save: ((ids: readonly PeerId[]) => void) | undefined;
@@ -48,6 +49,28 @@ export class KnownMembers {
   /** Whether a member has left or was lost, and has no link. */
   isGone(id: PeerId): boolean {
     return (this.standings.get(id)?.state ?? "active") !== "active" && !this.#core.peers.members.has(id);
+  }
+
+  /** Whether a member has left or was forgotten. Unlike one that was lost, it has nothing more to give. */
+  isRetired(id: PeerId): boolean {
+    return !this.#ids.has(id) && (this.forgotten.has(id) || this.standings.get(id)?.state === "left");
+  }
+
+  isEphemeral(id: PeerId): boolean {
+    return this.standings.get(id)?.isEphemeral === true;
+  }
+
+  isLasting(id: PeerId): boolean {
+    return !this.isEphemeral(id) && !this.isGone(id);
+  }
+
+  lasting(): PeerId[] {
+    return [...this.#ids].filter((id) => this.isLasting(id));
+  }
+
+  /** The members that have left, were lost, or were forgotten. */
+  former(): PeerId[] {
+    return [...this.forgotten, ...[...this.standings.keys()].filter((id) => this.isGone(id))];
   }
 
   /** Those that are not linked, or do not take part in automatic collection. */

@@ -1,0 +1,92 @@
+// When the first copy of a new member begins, and when it is complete.
+import type { PeerId } from "../../transport.ts";
+import type { CoreEnvironment } from "../peers/core-environment.ts";
+import type { Peer } from "../peers/peer.ts";
+import type { KnownMembers } from "./known-members.ts";
+import type { Survey } from "./survey.ts";
+
+/** The founder of a cluster has never been linked either. A few more groups at a peer do not make it a joiner. */
+const MORE = 1.1;
+/** Longer than any chain of members that copy from each other. */
+const HOPS_MAX = 16;
+
+export interface StoredCopy {
+  /** The most groups that a peer has reported. */
+  readonly groups: number;
+  /** The peers that were linked during the copy. */
+  readonly sources: readonly PeerId[];
+}
+
+/**
+ * A member's *first copy* is what it fetches when it joins. Until that is complete, the member would report existing groups as
+ * absent. A lost link or a restart does not change that.
+ */
+export class FirstCopy {
+  readonly #core: CoreEnvironment;
+  readonly #survey: Survey;
+  readonly #known: KnownMembers;
+  readonly #sources = new Set<PeerId>();
+  #groups = 0;
+
+  constructor(core: CoreEnvironment, survey: Survey, known: KnownMembers) {
+    this.#core = core;
+    this.#survey = survey;
+    this.#known = known;
+  }
+
+  resume({ groups, sources }: StoredCopy): void {
+    this.#groups = groups;
+    for (const id of sources) this.#sources.add(id);
+  }
+
+  record(): StoredCopy {
+    return { groups: this.#groups, sources: [...this.#sources] };
+  }
+
+  lacking(): number {
+    return this.#groups - this.#survey.ownGroups();
+  }
+
+  /** Whether a new member joins this peer, and not the reverse. */
+  beginsAt(peer: Peer): boolean {
+    const [own, theirs] = [this.#survey.ownGroups(), groupsOf(peer)];
+    if (theirs > MORE * own) return true;
+    // A program may have written to each of its few groups before it dialled.
+    return theirs > 0 && theirs >= own && peer.link.isDialled === true && this.#known.ids.size === 1;
+  }
+
+  /** Follows the linked peers, and returns whether the copy is complete. */
+  advance(): boolean {
+    for (const peer of this.#core.peers.members.values()) {
+      const groups = groupsOf(peer);
+      if (groups > 0) this.#sources.add(peer.id);
+      this.#groups = Math.max(this.#groups, groups);
+    }
+    if (!this.#survey.isLevel || this.#core.storage.failure !== undefined) return false;
+    return (this.#survey.hasWholeSource && this.lacking() <= 0) || this.hops() === HOPS_MAX;
+  }
+
+  /**
+   * Over how many links more groups may yet come: 1 if this member waits for a source itself, and otherwise one more than its
+   * nearest peer that is copying. Members that wait only for each other count up to `HOPS_MAX`, which means that nobody has more.
+   */
+  hops(): number {
+    const linked = this.#survey.sources();
+    const isAwaited = (id: PeerId): boolean => !linked.some((peer) => peer.id === id) && !this.#isExcused(id);
+    if (!this.#survey.isLevel || [...this.#sources].some(isAwaited)) return 1;
+    const joining = linked.flatMap(({ status }) => (status === undefined || status.phase === "member" ? [] : status));
+    return Math.min(HOPS_MAX, ...joining.map(({ hops }) => hops + 1));
+  }
+
+  /** Only an operator declares data lost. A source that has left, or is ephemeral, has given its groups to other members. */
+  #isExcused(id: PeerId): boolean {
+    const known = this.#known;
+    if (known.isRetired(id) && (known.forgotten.has(id) || this.lacking() <= 0)) return true;
+    return !known.isLasting(id) && this.#survey.hasWholeSource;
+  }
+}
+
+/** How many groups a peer has, or will have after its own first copy. One that selects groups is no source. */
+function groupsOf({ isPartial, progress, status }: Peer): number {
+  return isPartial ? 0 : Math.max(progress.reportedGroups, status?.expected ?? 0);
+}

@@ -1,0 +1,221 @@
+/**
+ * The phase of this member. Everything that depends on whether a member is joining or leaving reads it here.
+ *
+ * | from             | to        | when                                                                | stored in          |
+ * |------------------|-----------|---------------------------------------------------------------------|--------------------|
+ * |                  | `new`     | it starts on a storage that has never been linked                   | `first-copy`       |
+ * | `new`            | `copying` | a peer has more, so this member joins; see `first-copy.ts`          | `first-copy`       |
+ * | `new`            | `member`  | it has fetched what its peers have, so it has founded the cluster   | `first-copy`       |
+ * | `member`         | `copying` | it has founded a cluster in this run, is empty, and meets another   | `first-copy`       |
+ * | `copying`        | `member`  | its first copy is complete                                          | `first-copy`       |
+ * | any of these     | `leaving` | `leave` begins. After a failure or a restart, it is as before       |                    |
+ * | `leaving`        | `left`    | peers have confirmed all that it holds. A restart brings it back    | `standings`        |
+ * | any but `left`   | `removed` | a member says so. Once it is admitted again, it is as before        | the transport's roll |
+ */
+import { ReplicationError, describeRemoval } from "../../error.ts";
+import type { PeerId } from "../../transport.ts";
+import type { Peer } from "../peers/peer.ts";
+import type { Approach, JoiningPhase, Status } from "../wire/messages.ts";
+import { DepartedPeers } from "./departed-peers.ts";
+import { FirstCopy, type StoredCopy } from "./first-copy.ts";
+import { KnownMembers } from "./known-members.ts";
+import { Standings, type StandingsEffects, type StoredStandings } from "./standings.ts";
+import { StatusExchange } from "./status-exchange.ts";
+import { Survey, type SurveyEnvironment } from "./survey.ts";
+
+/**
+ * Where a member is in its life: `new` until it has met another, `copying` during its first copy, and then `member`. It is `leaving`
+ * and `left` through `Node.leave`, and `removed` once a peer has said that it was removed.
+ */
+export type MemberPhase = "new" | "copying" | "member" | "leaving" | "left" | "removed";
+
+export interface StoredPhase extends StoredCopy {
+  readonly phase: JoiningPhase;
+}
+
+export interface MembershipEnvironment extends SurveyEnvironment {
+  readonly self: PeerId;
+  readonly rosters: ReadonlyMap<string, readonly PeerId[]>;
+  /** Whether journals are being read whose events are in no digest yet. */
+  isReading(): boolean;
+  /** The processes for which this storage vouches; see `Lineage`. */
+  vouched(): readonly string[];
+}
+
+export interface MembershipEffects extends StandingsEffects {
+  /** With `afterGroups`, the record must not reach stable storage before the groups that this node holds now. */
+  savePhase(record: StoredPhase, afterGroups: boolean): void;
+  /** The member that has said that this one was removed. */
+  removedBy(): PeerId | undefined;
+  approach(): Approach;
+}
+
+/** What a member with a storage of its own starts with. */
+export interface MembershipStart {
+  readonly phase: StoredPhase | undefined;
+  readonly standings: StoredStandings | undefined;
+  /** Whether no other member can have anything of this storage. */
+  readonly wasNeverLinked: boolean;
+  readonly isEphemeral: boolean;
+}
+
+/** Until `start`, it is a plain `member` that stores and sends nothing, which suits the server of a fleet. */
+export class Membership {
+  readonly known: KnownMembers;
+  readonly survey: Survey;
+  readonly departed: DepartedPeers;
+  standings: Standings | undefined;
+  isEphemeral = false;
+  /** See {@link MembershipStart}. What a member may conclude from that ends with its run. */
+  wasNeverLinked = false;
+  readonly #environment: MembershipEnvironment;
+  readonly #copy: FirstCopy;
+  readonly #exchange: StatusExchange;
+  #effects: MembershipEffects | undefined;
+  #joining: JoiningPhase = "member";
+  /** `retiring` is the last part of `leaving`, which takes no writes. */
+  #departure: "leaving" | "retiring" | "left" | undefined;
+  #stored: StoredPhase | undefined;
+  #isReading = true;
+
+  constructor(environment: MembershipEnvironment) {
+    const { core } = environment;
+    this.#environment = environment;
+    this.known = new KnownMembers(core);
+    this.survey = new Survey(environment);
+    this.departed = new DepartedPeers(core, this.known);
+    this.#copy = new FirstCopy(core, this.survey, this.known);
+    this.#exchange = new StatusExchange(core, () => this.#status());
+  }
+
+  /** Call it after `known` is restored and the stored groups are listed, and before the first link. */
+  start({ phase, standings, wasNeverLinked, isEphemeral }: MembershipStart, effects: MembershipEffects): void {
+    this.#effects = effects;
+    this.#stored = phase;
+    this.#joining = phase?.phase ?? (wasNeverLinked ? "new" : "member");
+    if (phase?.phase === "copying") this.#copy.resume(phase);
+    this.wasNeverLinked = wasNeverLinked && phase === undefined;
+    this.isEphemeral = isEphemeral;
+    this.standings = new Standings({ ...this.#environment, known: this.known, own: this, effects }, standings);
+  }
+
+  get phase(): MemberPhase {
+    if (this.#departure !== "left" && this.#effects?.removedBy() !== undefined) return "removed";
+    return this.#departure === "retiring" ? "leaving" : (this.#departure ?? this.#joining);
+  }
+
+  /** How far it has joined, also while it is leaving or removed. */
+  get joining(): JoiningPhase {
+    return this.#joining;
+  }
+
+  get approach(): Approach {
+    return this.#effects?.approach() ?? "waits";
+  }
+
+  /** Whether its peers must not count on it. Two members that leave together would otherwise rely on each other. */
+  get isTransient(): boolean {
+    return this.isEphemeral || this.#departure !== undefined;
+  }
+
+  /** Why it takes no writes. A paired device goes on working alone after its removal. */
+  refusal(): ReplicationError | undefined {
+    if (this.#departure === "retiring" || this.#departure === "left")
+      return new ReplicationError("CLOSED", "this member is leaving; write to another one");
+    const remover = this.#effects?.removedBy();
+    if (remover === undefined || this.approach === "pairs") return undefined;
+    return new ReplicationError("CLOSED", describeRemoval(this.#environment.self, remover));
+  }
+
+  /** Takes a step of leaving. Without one, the member stays. After `left`, the process must never write again. */
+  depart(step: "leaving" | "retiring" | "left" | undefined): void {
+    this.#departure = step;
+    this.standings?.announce();
+  }
+
+  /** The lasting members that this node expects, and that have no link or cannot store. */
+  absent(): PeerId[] {
+    const { core, self, rosters } = this.#environment;
+    const all = new Set([...this.known.ids, ...[...rosters.values()].flat()]);
+    const isPresent = (id: PeerId): boolean => core.peers.members.get(id)?.canStore === true;
+    return [...all].filter((id) => id !== self && !isPresent(id) && this.known.isLasting(id));
+  }
+
+  /** How many groups it has yet to fetch, at least. */
+  lacking(): number {
+    return Math.max(this.survey.backlog().groups, this.#joining === "copying" ? this.#copy.lacking() : 0);
+  }
+
+  /** Call it with each hello. */
+  greeted(peer: Peer): void {
+    if (this.#effects === undefined) return;
+    // Before the peer is stored: a storage that knows members and has no record is that of a member.
+    if (this.#stored === undefined) this.#store(this.#effects);
+    this.standings?.greeted(peer);
+    this.#exchange.tell(peer);
+  }
+
+  /** Both hellos are known. */
+  greet(peer: Peer): void {
+    this.known.add(peer.id);
+    this.departed.returned(peer);
+    this.standings?.greet(peer);
+  }
+
+  onStatus(peer: Peer, status: Status): void {
+    if (this.#effects === undefined || peer.hello === undefined) return;
+    const isFirst = peer.status === undefined;
+    this.survey.onStatus(peer, status);
+    // Two replacements that start together may meet each other before they meet their cluster.
+    const isUndecided = this.#joining === "new" || (this.wasNeverLinked && this.survey.ownGroups() === 0);
+    if (isUndecided && (isFirst || status.phase === "copying") && this.#copy.beginsAt(peer)) this.#joining = "copying";
+    if (this.#joining === "copying") this.advance();
+    if (status.isQuestion) this.#exchange.tell(peer);
+  }
+
+  beat(): void {
+    if (this.#effects === undefined) return;
+    this.standings?.beat();
+    this.#exchange.beat();
+  }
+
+  /** Takes the transitions that are due. Each tick calls it, and so may a caller that wants the latest phase. */
+  advance(): void {
+    const { survey } = this;
+    survey.update();
+    if (this.#effects === undefined) return;
+    if (this.#joining !== "member") survey.hasten();
+    if (this.#joining === "new") {
+      const sources = survey.sources();
+      if (sources.some((peer) => this.#copy.beginsAt(peer))) this.#joining = "copying";
+      else if (sources.length > 0 && survey.isLevel) this.#joining = "member";
+    }
+    if (this.#joining === "copying" && this.#copy.advance()) this.#joining = "member";
+    this.#store(this.#effects);
+    this.#exchange.tellChange();
+  }
+
+  #store(effects: MembershipEffects): void {
+    const [phase, former] = [this.#joining, this.#stored];
+    if (phase === "new" && this.#environment.core.peers.members.size === 0) return;
+    if (phase !== "copying" && phase === (former?.phase ?? "member")) return;
+    const { groups, sources } = phase === "copying" ? this.#copy.record() : { groups: 0, sources: [] };
+    if (phase === former?.phase && groups === former.groups && sources.length === former.sources.length) return;
+    this.#stored = { phase, groups, sources };
+    effects.savePhase(this.#stored, phase === "member" && former?.phase === "copying");
+  }
+
+  #status(): Omit<Status, "kind" | "isQuestion" | "domains"> {
+    const environment = this.#environment;
+    const isCopying = this.#joining === "copying";
+    this.#isReading &&= environment.isReading();
+    const whenSound = this.#isReading ? "reading" : "sound";
+    return {
+      phase: this.#joining,
+      storage: environment.core.storage.failure === undefined ? whenSound : "failing",
+      expected: isCopying ? this.#copy.record().groups : 0,
+      hops: isCopying ? this.#copy.hops() : 0,
+      members: this.known.lasting().length + Number(!this.isEphemeral),
+    };
+  }
+}
