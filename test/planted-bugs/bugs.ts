@@ -4,6 +4,7 @@ import { ACCESS_BUGS } from "./access-bugs.ts";
 import { CRDT_BUGS } from "./crdt-bugs.ts";
 import { FLEET_BUGS } from "./fleet-bugs.ts";
 import { LIST_BUGS } from "./list-bugs.ts";
+import { MEMBERSHIP_BUGS } from "./membership-bugs.ts";
 import { RECOVERY_BUGS } from "./recovery-bugs.ts";
 import { SEALED_BUGS } from "./sealed-bugs.ts";
 
@@ -27,6 +28,8 @@ export interface PlantedBug {
   readonly isOfSealed?: boolean;
   /** Whether the worlds of a fleet are to notice it. */
   readonly isOfFleet?: boolean;
+  /** Whether the membership worlds are to notice it. */
+  readonly isOfMembership?: boolean;
   /** The test that must notice it, in place of a simulation. */
   readonly test?: NamedTest;
 }
@@ -184,5 +187,6 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...SEALED_BUGS,
   ...ACCESS_BUGS,
   ...FLEET_BUGS,
+  ...MEMBERSHIP_BUGS,
   ...RECOVERY_BUGS,
 ];

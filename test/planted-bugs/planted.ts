@@ -35,13 +35,7 @@ async function run({ bug, firstSeed, seedsMax }: Task): Promise<Catch> {
   }
   register("./loader.js", import.meta.url, { data: bug });
   // Only now, so that every module passes through the hook.
-  const runSeed = await (bug.isOfAccess === true
-    ? accessWorlds(bug)
-    : bug.isOfSealed === true
-      ? sealedWorlds()
-      : bug.isOfFleet === true
-        ? fleetWorlds()
-        : memberWorlds(bug));
+  const runSeed = await worldsOf(bug);
   const search = Array.from({ length: seedsMax }, (_, index) => index + 1);
   for (const seed of new Set([firstSeed ?? 1, ...search])) {
     const violation = await runSeed(seed);
@@ -52,6 +46,13 @@ async function run({ bug, firstSeed, seedsMax }: Task): Promise<Catch> {
 }
 
 type RunSeed = (seed: number) => Promise<{ readonly oracle: string; readonly message: string } | undefined>;
+
+function worldsOf(bug: PlantedBug): Promise<RunSeed> {
+  if (bug.isOfAccess === true) return accessWorlds(bug);
+  if (bug.isOfSealed === true) return sealedWorlds();
+  if (bug.isOfFleet === true) return fleetWorlds();
+  return bug.isOfMembership === true ? membershipWorlds() : memberWorlds(bug);
+}
 
 async function accessWorlds({ hasChecks }: PlantedBug): Promise<RunSeed> {
   const { AccessWorld } = await import("../simulation/access/world.ts");
@@ -66,6 +67,11 @@ async function sealedWorlds(): Promise<RunSeed> {
 async function fleetWorlds(): Promise<RunSeed> {
   const { runFleetWorld } = await import("../simulation/fleet/world.ts");
   return async (seed) => (await runFleetWorld(seed)).violation;
+}
+
+async function membershipWorlds(): Promise<RunSeed> {
+  const { runMembershipWorld } = await import("../simulation/membership/world.ts");
+  return async (seed) => (await runMembershipWorld(seed)).violation;
 }
 
 async function memberWorlds({ options }: PlantedBug): Promise<RunSeed> {

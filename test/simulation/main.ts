@@ -3,10 +3,10 @@ import { parseArgs } from "node:util";
 import { runAccessSeeds } from "./access/campaign.ts";
 import { type SeedReport, runSeeds } from "./campaign.ts";
 import { exhaust } from "./exhaustive.ts";
-import { runFleetSeeds } from "./fleet/campaign.ts";
 import { type FaultKind, PROFILES, type PlanOptions, drawPlan } from "./plan.ts";
 import { runSealedSeeds } from "./sealed/campaign.ts";
 import { withFaults } from "./shrink.ts";
+import { runWholeNodes } from "./whole-nodes.ts";
 import { World } from "./world.ts";
 
 const USAGE = `node test/dist/simulation/main.js [options]
@@ -23,6 +23,7 @@ const USAGE = `node test/dist/simulation/main.js [options]
   --checks      with --access: the members have checks that refuse writes at random
   --sealed      small worlds of encrypted groups and a dishonest server; takes --seeds, --from and --trace
   --fleet       servers of a fleet and their clients, on an unreliable journal; takes --seeds, --from and --trace
+  --membership  whole nodes that join, drain, leave and are removed; takes --seeds, --from and --trace
   --exhaustive L   instead of seeds: every sequence of L actions, with a crash at every step of the disk`;
 
 const PROGRESS_MS = 10_000;
@@ -56,6 +57,7 @@ async function main(): Promise<void> {
       checks: { type: "boolean", default: false },
       sealed: { type: "boolean", default: false },
       fleet: { type: "boolean", default: false },
+      membership: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
   });
@@ -71,8 +73,8 @@ async function main(): Promise<void> {
     if (!(await runSealedSeeds(from, values.trace ? 1 : Number(values.seeds), values.trace))) process.exitCode = 1;
     return;
   }
-  if (values.access || values.fleet) {
-    const run = values.fleet ? runFleetSeeds : runAccessSeeds;
+  if (values.access || values.fleet || values.membership) {
+    const run = values.access ? runAccessSeeds : runWholeNodes.bind(undefined, values.fleet ? "fleet" : "membership");
     if (!(await run(from, values.trace ? 1 : Number(values.seeds), values.trace, values.checks))) process.exitCode = 1;
     return;
   }

@@ -9,6 +9,7 @@ import type { Cluster } from "./cluster.ts";
 import { LARGE_GROUPS, SMALL_GROUPS } from "./groups.ts";
 import type { Write } from "./history.ts";
 import type { Member } from "./member.ts";
+import { replace } from "./replace.ts";
 import type { Workload } from "./workload.ts";
 
 export const FAULTS = [
@@ -25,6 +26,7 @@ export const FAULTS = [
   "clock-jump",
   "copy",
   "copy-beside",
+  "replace",
   "restore",
   "restore-at",
   "restore-twice",
@@ -61,7 +63,7 @@ export async function inject(fault: Fault, context: FaultContext): Promise<void>
         await cluster.restart(member);
       });
     case "kill-all":
-      return await killAll(cluster);
+      return await cluster.inAllTurns(() => killAll(cluster));
     case "kill-at-start":
       return await member.turns.take(() => killAtStart(context, member));
     case "pause":
@@ -101,6 +103,8 @@ export async function inject(fault: Fault, context: FaultContext): Promise<void>
     }
     case "copy":
       return await useCopy(context);
+    case "replace":
+      return await replace(context);
     case "restore":
     case "restore-at":
       return await restore(
@@ -113,9 +117,8 @@ export async function inject(fault: Fault, context: FaultContext): Promise<void>
   }
 }
 
-/** Leaves no memory from which a lost write could return. Turns are taken in one order, so two such faults cannot deadlock. */
-async function killAll(cluster: Cluster, [next, ...rest]: readonly Member[] = cluster.members): Promise<void> {
-  if (next !== undefined) return await next.turns.take(() => killAll(cluster, rest));
+/** Leaves no memory from which a lost write could return. */
+async function killAll(cluster: Cluster): Promise<void> {
   cluster.report.note("kill all");
   await Promise.all(cluster.everyone.map((member) => member.kill()));
   await Promise.all(cluster.everyone.map((member) => cluster.restart(member)));

@@ -50,6 +50,11 @@ export interface MemberCalls {
   backUp(file: string): Promise<void>;
   setClock(aheadMs: number): void;
   hasNoticed(code: string): boolean;
+  /** These two resolve to whether they have succeeded in time. */
+  leave(timeoutMs: number): Promise<boolean>;
+  caughtUp(timeoutMs: number): Promise<boolean>;
+  phase(): string | undefined;
+  peers(): number;
   close(): Promise<void>;
 }
 
@@ -106,6 +111,23 @@ async function fill(node: Node, write: MemberCalls["write"]): Promise<void> {
       timeoutMs: 120_000,
     });
   }
+}
+
+function lifeCycleOf(node: Node): Pick<MemberCalls, "leave" | "caughtUp" | "phase" | "peers"> {
+  const succeeds = async (call: Promise<unknown>): Promise<boolean> => {
+    try {
+      return await call.then(() => true);
+    } catch (error) {
+      if (codeOf(error) === "TIMEOUT" || codeOf(error) === "NO_MEMBERSHIP") return false;
+      throw error;
+    }
+  };
+  return {
+    leave: (timeoutMs) => succeeds(node.leave({ timeoutMs })),
+    caughtUp: (timeoutMs) => succeeds(node.caughtUp({ timeoutMs })),
+    phase: () => node.phase,
+    peers: () => node.peers().length,
+  };
 }
 
 async function start(options: ProgramOptions): Promise<MemberCalls> {
@@ -169,6 +191,7 @@ async function start(options: ProgramOptions): Promise<MemberCalls> {
     backUp: (file) => pipeline(exportGroups(store, { history: true }), createWriteStream(file)),
     setClock: (aheadMs) => void (clockAheadMs = aheadMs),
     hasNoticed: (code) => noticed.has(code),
+    ...lifeCycleOf(node),
     close: () => node.close(),
   };
 }

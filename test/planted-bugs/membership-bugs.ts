@@ -1,0 +1,30 @@
+// Faults in joining and leaving, which the membership worlds must notice.
+import type { PlantedBug } from "./bugs.ts";
+
+const bug = (name: string, oracle: string, file: string, find: string, replace: string): PlantedBug => ({
+  name: `membership: ${name}`,
+  file: `replication/dist/${file}.js`,
+  find,
+  replace,
+  oracle,
+  isOfMembership: true,
+});
+
+export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
+  bug("a peer that is copying counts as a source", "first copy", "core/membership/first-copy", "hops + 1", "HOPS_MAX"),
+  bug(
+    "the phase is stored ahead of the groups",
+    "first copy",
+    "member/stored-members",
+    "copy.write(record, afterGroups)",
+    "copy.write(record)",
+  ),
+  bug("a peer confirms what it lacks", "handover", "core/sync/handover", "vector.includes(point.vector)", "true"),
+  bug(
+    "a departed member confirms later writes",
+    "handover",
+    "core/membership/departed-peers",
+    "equalDigest(sum, index.sum().digest)",
+    "true",
+  ),
+];

@@ -1,0 +1,23 @@
+// The worlds replace the timers of their process, so they run in another one.
+import { spawnSync } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { expect, test } from "vitest";
+import { firstSeed } from "../../scripts/turns.mjs";
+
+function simulate(...args: string[]): string {
+  const main = fileURLToPath(new URL("../dist/simulation/main.js", import.meta.url));
+  return spawnSync(process.execPath, [main, "--membership", ...args], { encoding: "utf8" }).stdout;
+}
+
+test("a seed names a whole membership world", () => {
+  const first = simulate("--from", "2", "--trace");
+  expect(first).toContain("caught up");
+  expect(simulate("--from", "2", "--trace")).toBe(first);
+});
+
+test("members join, drain, leave and are removed, with restarts in every phase", () => {
+  const report = simulate("--from", String(firstSeed()), "--seeds", "200");
+  expect(report).toContain("200 of 200 seeds, 0 violations");
+  const restarts = ["new", "copying", "member", "leaving", "left", "removed"].map((phase) => `restart while ${phase}`);
+  for (const what of ["drained", "left", "removed", ...restarts]) expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
+});

@@ -1,0 +1,55 @@
+// What joining and leaving promise.
+import type { Violation } from "../fleet/ledger.ts";
+import type { Holdings } from "../oracles/guarantees.ts";
+import { type Site, addAll, lacking } from "./site.ts";
+
+/** What a peer had committed when a link began. */
+interface Meeting {
+  readonly held: Holdings;
+  readonly powerCuts: number;
+}
+
+export class MembershipOracles {
+  violation: Violation | undefined;
+  /** What the founder had on stable storage before anybody joined. Every source has it, or is to get it. */
+  readonly foundation: Holdings = new Map();
+  /** What members have acknowledged that then left. */
+  readonly bequeathed: Holdings = new Map();
+  readonly #meetings = new Map<Site, Map<Site, { readonly first: Meeting; readonly last: Meeting }>>();
+
+  violate(oracle: string, message: string): void {
+    this.violation ??= { oracle, message: `at ${performance.now().toFixed(0)} ms, ${message}` };
+  }
+
+  linked(site: Site, peer: Site): void {
+    const meetings = this.#meetings.get(site) ?? new Map<Site, { first: Meeting; last: Meeting }>();
+    const last = { held: new Map(peer.stored), powerCuts: peer.powerCuts };
+    this.#meetings.set(site, meetings.set(peer, { first: meetings.get(peer)?.first ?? last, last }));
+  }
+
+  /** A member that has finished copying has what its source had at their first link. Of several sources, one may have gone. */
+  copied(site: Site): void {
+    if (site.isFounder) return;
+    const lacks = [...(this.#meetings.get(site) ?? [])].map(([peer, { first }]) =>
+      peer.powerCuts > first.powerCuts ? undefined : site.lacks(first.held),
+    );
+    const lost = site.lacks(this.foundation) ?? (lacks.includes(undefined) ? undefined : lacks[0]);
+    if (lost !== undefined) this.violate("first copy", `${site.name} is a member without ${lost}`);
+  }
+
+  /** `caughtUp` has found that nothing is missing of the peers that are linked now. */
+  caughtUp(site: Site, linked: readonly string[]): void {
+    for (const [peer, { last }] of this.#meetings.get(site) ?? []) {
+      const lost = linked.includes(peer.name) && !peer.hadFullDisk ? site.lacks(last.held) : undefined;
+      if (lost !== undefined) this.violate("caught up", `${site.name} lacks of ${peer.name} ${lost}`);
+    }
+  }
+
+  /** What a member acknowledged before it drained or left is on the members that stay. */
+  handedOver(site: Site, acknowledged: Holdings, staying: readonly Site[]): void {
+    const held: Holdings = new Map();
+    for (const other of staying) addAll(held, other.everStored);
+    const lost = lacking(acknowledged, held);
+    if (lost !== undefined) this.violate("handover", `only ${site.name} has ${lost}`);
+  }
+}

@@ -1,0 +1,161 @@
+// A machine of a membership world: its disk, and the whole node that runs on it.
+import { type Actor, VersionVector, gCounter, lwwMap } from "@coppice/crdt";
+import { type MemoryNetwork, type Node, type Transport, createNode } from "@coppice/replication";
+import { type GroupId, type GroupStorage, createGroupStore, decodeGroupKey } from "@coppice/storage";
+import { SimulatedDisk } from "@coppice/storage/testing";
+import { sleep } from "../fleet/virtual-time.ts";
+import { type Holdings, hold, missing } from "../oracles/guarantees.ts";
+import type { Random } from "../random.ts";
+import { SlowBackend } from "../slow-backend.ts";
+
+export const MAP: ReturnType<typeof lwwMap<string>> = lwwMap<string>();
+
+export interface SiteEnvironment {
+  readonly network: MemoryNetwork;
+  readonly random: Random;
+  linked(site: Site, peer: string): void;
+}
+
+export class Site {
+  readonly name: string;
+  readonly isEphemeral: boolean;
+  readonly dials: Set<string> = new Set();
+  /** The removals that it has heard of. They stand for the roll. */
+  readonly banned: Set<string> = new Set();
+  disk: SimulatedDisk = new SimulatedDisk();
+  node: Node | undefined;
+  /** What it has committed, and the writes that it has acknowledged. A power cut empties both. */
+  stored: Holdings = new Map();
+  acknowledged: Holdings = new Map();
+  readonly everStored: Holdings = new Map();
+  isFounder = false;
+  powerCuts = 0;
+  hadFullDisk = false;
+  hasLeft = false;
+  removedBy: string | undefined;
+  rollChanged = (): void => {};
+  readonly #environment: SiteEnvironment;
+  #process = { isDead: true };
+
+  constructor(name: string, isEphemeral: boolean, environment: SiteEnvironment) {
+    this.name = name;
+    this.isEphemeral = isEphemeral;
+    this.#environment = environment;
+  }
+
+  get #storedPhase(): string | undefined {
+    const record = this.disk.secrets.get("first-copy");
+    return record && (JSON.parse(Buffer.from(record).toString()) as { phase: string }).phase;
+  }
+
+  /** Two new members that meet only each other would found a second cluster. */
+  get isOfCluster(): boolean {
+    return this.isFounder || (this.#storedPhase ?? "new") !== "new";
+  }
+
+  get isSettled(): boolean {
+    return !this.isEphemeral && this.node?.phase === "member" && this.#storedPhase === "member";
+  }
+
+  async start(): Promise<Node> {
+    const { random } = this.#environment;
+    const process = (this.#process = { isDead: false });
+    const diskMs = random.pick([0, 0, 5, 40]);
+    const gate = async (): Promise<void> => {
+      if (diskMs > 0 && this.node !== undefined) await sleep(random.between(1, diskMs));
+      if (process.isDead) await new Promise(() => {});
+    };
+    const node = await createNode({
+      types: [gCounter, MAP],
+      storage: this.#watched(createGroupStore(new SlowBackend(this.disk.backend(), gate), { compression: "none" })),
+      transport: this.#transport(),
+      ephemeral: this.isEphemeral,
+      limits: { loadsMax: 1 },
+      heartbeatMs: 500,
+      syncIntervalMs: 2000,
+      onNotice() {},
+    });
+    this.node = node;
+    node.onPeer((event, peer) => event === "join" && this.#environment.linked(this, peer));
+    for (const peer of this.dials) void this.dial(peer);
+    return node;
+  }
+
+  async dial(peer: string): Promise<void> {
+    const { node } = this;
+    if (peer === this.name) return;
+    this.dials.add(peer);
+    while (node !== undefined && node === this.node && !(await node.connect(`memory:/${peer}`).catch(() => "")))
+      await sleep(500);
+  }
+
+  #transport(): Transport {
+    const [{ network }, { banned }] = [this.#environment, this];
+    const removedBy = (): string | undefined => this.removedBy;
+    const bans: Transport["bans"] = {
+      isBanned: (peer) => banned.has(peer),
+      entries: () => Array.from(banned, (peer) => ({ peer })),
+      get removedBy() {
+        return removedBy();
+      },
+      onChange: (fn) => {
+        this.rollChanged = fn;
+        return () => {};
+      },
+    };
+    return Object.assign(network.transport(this.name), { bans, approach: this.dials.size > 0 ? "dials" : "waits" });
+  }
+
+  #watched(store: GroupStorage): GroupStorage {
+    const commit = store.commit.bind(store);
+    store.commit = async (contents, options) => {
+      const { records = [], snapshots = [], deletions = [] } = contents;
+      const held = this.holdings([...records, ...snapshots, ...deletions].map(({ id }) => id));
+      await commit(contents, options);
+      for (const target of [this.stored, this.everStored]) addAll(target, held);
+    };
+    return store;
+  }
+
+  /** What its node shows of some groups. */
+  holdings(ids: readonly GroupId[]): Holdings {
+    const held: Holdings = new Map();
+    for (const { key, epoch, vector } of ids.flatMap((id) => this.node?.group(id) ?? []))
+      hold(held, key, epoch, new VersionVector(Object.entries(vector) as [Actor, number][]));
+    return held;
+  }
+
+  /** Names something of `wanted` that is neither in its memory nor committed. */
+  lacks(wanted: Holdings): string | undefined {
+    const held = this.holdings([...wanted.keys()].map(decodeGroupKey));
+    addAll(held, this.stored);
+    return lacking(wanted, held);
+  }
+
+  kill(losesPower = false): void {
+    const { node } = this;
+    this.node = undefined;
+    this.#process.isDead = true;
+    this.#environment.network.crash(this.name, { silent: losesPower });
+    // That stops its clock. It reaches neither the disk nor the network any more.
+    node?.close().catch(() => {});
+    this.disk.release();
+    this.disk.faults.fail = undefined;
+    if (!losesPower) return;
+    this.powerCuts++;
+    this.disk = this.disk.afterPowerCut();
+    [this.stored, this.acknowledged] = [new Map(), new Map()];
+  }
+}
+
+export function addAll(target: Holdings, source: Holdings): void {
+  for (const [key, { epoch, vector }] of source) hold(target, key, epoch, vector);
+}
+
+export function lacking(wanted: Holdings, held: Holdings): string | undefined {
+  for (const [key, holding] of wanted) {
+    const what = missing(holding, held.get(key)?.epoch ?? 1, held.get(key)?.vector);
+    if (what !== undefined) return `${key}: ${what}`;
+  }
+  return undefined;
+}
