@@ -61,7 +61,8 @@ async function drain(world: MembershipWorld, site: Site, node: Node): Promise<vo
 
 async function leave(world: MembershipWorld, site: Site, node: Node): Promise<void> {
   const { random, oracles } = world;
-  const staying = world.staying().filter((other) => other !== site && !other.isEphemeral);
+  // An heir may be removed, or hand everything on, before this call resolves.
+  const gone = world.sites.filter((other) => other === site || other.hasLeft);
   const removals = world.removals;
   for (const [chance, action] of [
     [0.3, restart],
@@ -76,10 +77,11 @@ async function leave(world: MembershipWorld, site: Site, node: Node): Promise<vo
   });
   if (site.node !== node) return;
   world.count("left", site.name);
-  oracles.handedOver(site, site.acknowledged, [
-    ...staying,
-    ...world.staying().filter((other) => other !== site && !other.isEphemeral),
-  ]);
+  oracles.handedOver(
+    site,
+    site.acknowledged,
+    world.sites.filter((other) => !gone.includes(other) && !other.isEphemeral),
+  );
   if (world.removals === removals) addAll(oracles.bequeathed, site.acknowledged);
   if (random.chance(0.2)) return await restart(world, site, node);
   site.hasLeft = true;

@@ -35,6 +35,8 @@ export class Site {
   removedBy: string | undefined;
   rollChanged = (): void => {};
   readonly #environment: SiteEnvironment;
+  /** After a power cut, or a kill during a commit, only the disk can tell what is stored. */
+  #isDiskUnknown = false;
   #process = { isDead: true };
 
   constructor(name: string, isEphemeral: boolean, environment: SiteEnvironment) {
@@ -59,6 +61,7 @@ export class Site {
 
   async start(): Promise<Node> {
     const { random } = this.#environment;
+    if (this.#isDiskUnknown) await this.#readDisk();
     const process = (this.#process = { isDead: false });
     const diskMs = random.pick([0, 0, 5, 40]);
     const gate = async (): Promise<void> => {
@@ -79,6 +82,19 @@ export class Site {
     node.onPeer((event, peer) => event === "join" && this.#environment.linked(this, peer));
     for (const peer of this.dials) void this.dial(peer);
     return node;
+  }
+
+  async #readDisk(): Promise<void> {
+    await using reader = await createNode({
+      types: [gCounter, MAP],
+      storage: createGroupStore(this.disk.clone().backend(), { compression: "none" }),
+    });
+    await reader.recover();
+    const held = this.holdings(
+      Array.from(reader.groups(), ({ id }) => id),
+      reader,
+    );
+    for (const target of [this.stored, this.everStored]) addAll(target, held);
   }
 
   async dial(peer: string): Promise<void> {
@@ -111,16 +127,18 @@ export class Site {
     store.commit = async (contents, options) => {
       const { records = [], snapshots = [], deletions = [] } = contents;
       const held = this.holdings([...records, ...snapshots, ...deletions].map(({ id }) => id));
+      this.#isDiskUnknown = true;
       await commit(contents, options);
+      this.#isDiskUnknown = false;
       for (const target of [this.stored, this.everStored]) addAll(target, held);
     };
     return store;
   }
 
   /** What its node shows of some groups. */
-  holdings(ids: readonly GroupId[]): Holdings {
+  holdings(ids: readonly GroupId[], node: Node | undefined = this.node): Holdings {
     const held: Holdings = new Map();
-    for (const { key, epoch, vector } of ids.flatMap((id) => this.node?.group(id) ?? []))
+    for (const { key, epoch, vector } of ids.flatMap((id) => node?.group(id) ?? []))
       hold(held, key, epoch, new VersionVector(Object.entries(vector) as [Actor, number][]));
     return held;
   }
@@ -143,6 +161,7 @@ export class Site {
     this.disk.faults.fail = undefined;
     if (!losesPower) return;
     this.powerCuts++;
+    this.#isDiskUnknown = true;
     this.disk = this.disk.afterPowerCut();
     [this.stored, this.acknowledged] = [new Map(), new Map()];
   }

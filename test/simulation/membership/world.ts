@@ -111,11 +111,8 @@ export class MembershipWorld implements SiteEnvironment {
   }
 
   async #follow(site: Site, node: Node): Promise<void> {
-    const wasMember = node.phase === "member";
-    // What has survived shows only once the journals are read.
-    if (site.powerCuts > 0) await node.recover();
     // The stored phase must not be ahead of the stored groups.
-    if (wasMember && site.node === node) this.oracles.copied(site);
+    if (node.phase === "member") this.oracles.copied(site);
     let linked: string[] = [];
     const stop = node.onPeer((_event, peer) => (linked = linked.filter((other) => other !== peer)));
     await node.caughtUp({ timeoutMs: 2 * CALM_MS, onProgress: () => (linked = node.peers().map(({ id }) => id)) });

@@ -451,7 +451,7 @@ export class MemberProtocol implements CoreRole {
       case "known":
         return this.collection.census.onKnown(peer, message);
       case "standings":
-        return this.membership.standings?.take(peer, message);
+        return this.membership.onStandings(peer, message);
       case "status":
         return this.membership.onStatus(peer, message);
       case "resume":

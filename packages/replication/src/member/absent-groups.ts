@@ -15,7 +15,7 @@ export class AbsentGroups {
   readonly #driver: Driver;
   readonly #membership: Membership;
   readonly #startedAt = performance.now();
-  /** The keys of the groups that an ephemeral member has set aside while it joined. Its storage goes with it. */
+  /** The keys of the groups whose writes of this run an ephemeral member has set aside before it caught up. Its storage goes with it. */
   readonly #assumed = new Set<string>();
 
   constructor(driver: Driver, membership: Membership) {
@@ -23,8 +23,9 @@ export class AbsentGroups {
     this.#membership = membership;
     if (driver.options.ephemeral !== true) return;
     (driver.noticeWatchers ??= new Set()).add(({ code, group }) => {
-      if (code === "MOVED_ASIDE" && group !== undefined && membership.joining !== "member")
-        this.#assumed.add(encodeGroupId(group));
+      if (code !== "MOVED_ASIDE" || group === undefined || membership.hasCaughtUp) return;
+      const key = encodeGroupId(group);
+      if (driver.core.groups.get(key)?.engine?.issued !== undefined) this.#assumed.add(key);
     });
   }
 
@@ -33,10 +34,10 @@ export class AbsentGroups {
     return !this.#membership.survey.isLevel;
   }
 
-  /** Whether this member is joining, and its first dial is under way. */
+  /** Whether this member dials others, and has yet to catch up with one in this run. */
   get isDialling(): boolean {
-    const { joining, approach } = this.#membership;
-    return joining !== "member" && approach === "dials" && this.#driver.core.peers.size === 0;
+    const { hasCaughtUp, approach } = this.#membership;
+    return !hasCaughtUp && approach === "dials" && this.#driver.core.peers.size === 0;
   }
 
   /** Waits for that dial, during the first moments after the start. A lasting member soon goes on offline. */
@@ -99,11 +100,12 @@ export class AbsentGroups {
 
   /** A deletion has found no group. Throws `UNKNOWN_GROUP` on an ephemeral member that could not ask, since it has no later chance. */
   notDeleted(id: GroupId): void {
-    const { joining, isEphemeral, survey } = this.#membership;
-    if (joining === "member" || survey.sources().some(({ status }) => status?.phase !== "copying")) return;
+    const { joining, hasCaughtUp, isEphemeral, survey } = this.#membership;
+    if (hasCaughtUp || survey.sources().some(({ status }) => status?.phase !== "copying")) return;
     const message = `group ${formatGroupId(id)} was not deleted, because no member could be asked for it; await caughtUp(), and delete it again`;
     if (isEphemeral) throw new ReplicationError("UNKNOWN_GROUP", message);
-    if (joining === "copying" || this.isDialling) this.#driver.notice("NOT_REPLICATED", message, { group: id });
+    if (joining === "copying" || (joining === "new" && this.isDialling))
+      this.#driver.notice("NOT_REPLICATED", message, { group: id });
   }
 
   /** Throws `GROUP_DELETED` if an ephemeral member has written to a group whose deletion had not arrived. */

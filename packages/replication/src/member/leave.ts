@@ -4,6 +4,7 @@ import { abortable, checkAborted } from "@coppice/storage/basics";
 import type { GroupView } from "../core/directory/group.ts";
 import type { Standings } from "../core/membership/standings.ts";
 import { nodeDigits } from "../core/node-name.ts";
+import type { Peer } from "../core/peers/peer.ts";
 import { ReplicationError } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { invalid } from "../option-checks.ts";
@@ -17,6 +18,8 @@ import type { NodeServices } from "./node-services.ts";
 const LOOK_MS = 10;
 /** How long the peers get to store that this node has left. */
 const CONFIRM_MS = 10_000;
+/** One peer with a poor link must not prevent a leave. */
+const ROUNDS_MAX = 3;
 
 /** Options of `Node.leave`. */
 export interface LeaveOptions {
@@ -47,12 +50,25 @@ export async function leave(services: NodeServices, context: LeaveContext): Prom
 
 async function attempt(services: NodeServices, standings: Standings, context: LeaveContext): Promise<LeaveReport> {
   const { membership } = services.members;
+  const { driver } = services.role;
+  const links = new Set<Peer>();
+  const noteLinks = (): void => driver.core.peers.forEach((peer) => links.add(peer));
+  const stopNoting = driver.subscriptions.peers.add(noteLinks);
+  // A peer syncs only for its last confirmation. If its link has ended before that, it may have lost its power, and the groups.
+  const isInDoubt = (peer: Peer): boolean =>
+    peer.isLasting && driver.core.peers.get(peer.id) !== peer && !standings.confirmed.has(peer);
   membership.depart("leaving");
   try {
-    const peers = await handOver(services, context);
-    membership.depart("left");
-    return { peers, outdated: await retire(services.role.driver, standings) };
+    for (let round = 1; ; round++) {
+      links.clear();
+      noteLinks();
+      const peers = await handOver(services, context);
+      membership.depart("left");
+      const outdated = await retire(driver, standings);
+      if (membership.isEphemeral || round === ROUNDS_MAX || ![...links].some(isInDoubt)) return { peers, outdated };
+    }
   } finally {
+    stopNoting();
     if (membership.phase !== "left") {
       services.leaving = undefined;
       membership.depart(undefined);
@@ -99,7 +115,7 @@ async function drainAll(
 ): Promise<DrainResult> {
   let covered = 0;
   const writesEnded = async (isLast: boolean): Promise<void> => {
-    if (isLast) {
+    if (isLast && members.membership.phase !== "left") {
       members.membership.depart("retiring");
       dropClients(driver);
     }
@@ -118,14 +134,15 @@ async function drainAll(
 async function retire(driver: Driver, standings: Standings): Promise<PeerId[]> {
   const staying = [...driver.core.peers.values()].filter(({ isTransient, canStore }) => !isTransient && canStore);
   const able = staying.filter(({ features }) => features.has("standings")).map(({ id }) => id);
-  const isAwaited = (id: PeerId): boolean => driver.core.peers.has(id) && !standings.confirmed.has(id);
-  const isUnknown = (): boolean => able.length > 0 && !able.some((id) => standings.confirmed.has(id));
+  const hasConfirmed = (id: PeerId): boolean => [...standings.confirmed].some((peer) => peer.id === id);
+  const isAwaited = (id: PeerId): boolean => driver.core.peers.has(id) && !hasConfirmed(id);
+  const isUnknown = (): boolean => able.length > 0 && !able.some(hasConfirmed);
   driver.core.flush();
   for (let waited = 0; waited < CONFIRM_MS && (isUnknown() || able.some(isAwaited)); waited += LOOK_MS)
     await pause(driver, LOOK_MS, undefined);
   // The others lose an ephemeral member by themselves.
   if (isUnknown() && !standings.isEphemeral(driver.id)) {
-    const message = `the peers have all data and this node stops, but none has confirmed that it left; remove ${driver.id} on the other members`;
+    const message = `the peers have all data and this node stops, but none has confirmed that it left; remove ${driver.id} on the other members. If one of them has crashed, start this node and leave again`;
     throw new ReplicationError("TIMEOUT", message);
   }
   return staying.map(({ id }) => id).filter((id) => !able.includes(id));

@@ -187,6 +187,7 @@ test("a barrier may count an ephemeral peer, but never in place of a lasting one
   const fresh = await grove.start("fresh", ["a", "job"]);
   await fresh.caughtUp();
   await expect((await fresh.open("x", notes)).readBarrier({ from: 2, timeoutMs: 200 })).rejects.toMatchObject(TIMEOUT);
+  await grove.stop("job");
 });
 
 test("ephemeral servers confirm a client's write only once a lasting member has it", async () => {
@@ -221,4 +222,49 @@ test("ephemeral servers confirm a client's write only once a lasting member has 
     false,
   ]);
   await Promise.all([grove.stop("one"), grove.stop("two"), clock.advance(1000)]);
+});
+
+test("a job that reuses its storage still asks before it acts", async () => {
+  await using grove = new Grove();
+  const [a, disk] = [await grove.start("a"), new SimulatedDisk()];
+  const start = (peers: string[]) =>
+    grove.start("job", peers, { ...on(disk), ephemeral: true, transport: dialling(grove, "job") });
+  await put(a, "deleted");
+  await (await start(["a"])).caughtUp();
+  await grove.stop("job");
+  await Promise.all([a.delete("deleted"), put(a, "old")]);
+  const job = await start([]);
+  await Promise.all([job.delete("old"), put(job, "deleted", "2"), sleep(20).then(() => job.connect("memory:/a"))]);
+  await job.close();
+  expect([await a.find("old"), (await a.open("deleted", notes)).value()]).toEqual([false, { k: "2" }]);
+});
+
+test("two new members that have met each other first still copy their cluster", async () => {
+  await using grove = new Grove();
+  const a = await grove.start("a");
+  for (const id of ["x", "y", "z"]) await put(a, id, randomBytes(300_000).toString("hex"));
+  const b = await grove.start("b", [], { transport: dialling(grove, "b") });
+  const c = await grove.start("c", ["b"], { transport: dialling(grove, "c") });
+  await Promise.all([b.caughtUp(), c.caughtUp()]);
+  await put(b, "own", "1", 1);
+  grove.network.setFaults({ bytesPerSecond: 2000 }, "a", "b");
+  await b.connect("memory:/a");
+  await expect.poll(() => [b.phase, c.phase]).toEqual(["copying", "copying"]);
+  grove.network.clearFaults();
+  grove.network.reset("a", "b");
+  await c.caughtUp();
+  expect(filled(c)).toBe(4);
+});
+
+test("a single server does not take a job with more groups for its cluster", async () => {
+  await using grove = new Grove();
+  const [a, job] = [await grove.start("a"), await grove.start("job", [], { ephemeral: true })];
+  await put(job, "x", randomBytes(300_000).toString("hex"));
+  grove.network.setFaults({ bytesPerSecond: 2000 }, "job", "a");
+  await job.connect("memory:/a");
+  await expect.poll(() => new NodeInternals(a).backlog().groups).toBe(1);
+  expect(a.phase).not.toBe("copying");
+  grove.network.clearFaults();
+  grove.network.reset("a", "job");
+  await grove.stop("job");
 });

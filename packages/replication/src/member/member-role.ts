@@ -120,8 +120,7 @@ export class MemberRole extends LocalRole {
   async #storeAddresses(): Promise<void> {
     const { driver } = this;
     try {
-      // Stored addresses count as known members, so the phase goes first.
-      if (this.#services.members.membership.joining === "new") await this.#services.stored?.flush();
+      if (this.#services.stored?.lacksPhase() === true) await this.#services.stored.flush();
       const former = await driver.storage.readNode();
       const peers = this.knownAddresses(former?.peers ?? []);
       // The write is synced, and commits would wait behind it whenever a peer comes back.
@@ -144,6 +143,7 @@ export class MemberRole extends LocalRole {
   }
 
   protected override knownAddresses(former: readonly string[]): readonly string[] {
+    if (this.#services.stored?.lacksPhase() === true) return former;
     const { standings } = this.#services.members.membership;
     return this.#known.toStore(former, (peer) => standings?.isGone(peer) === true);
   }
@@ -168,7 +168,9 @@ export class MemberRole extends LocalRole {
   }
 
   protected override needsProbe(key: string): boolean {
-    return super.needsProbe(key) || this.#isTombstone(key);
+    return (
+      super.needsProbe(key) || this.#isTombstone(key) || (this.driver.options.ephemeral === true && this.isBehind())
+    );
   }
 
   /** A member that selects, or is behind, may not have heard that a group of which it has a tombstone was created again. */

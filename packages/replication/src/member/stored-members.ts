@@ -26,6 +26,8 @@ const STANDINGS_FILE = "standings";
 export interface StoredMembers {
   /** Starts the member's life cycle. Call it once, after the stored groups are listed. */
   start(): void;
+  /** Whether the member is joining and has no record of that yet. A stored address would then make it pass for one that has joined. */
+  lacksPhase(): boolean;
   /** Waits for the writes under way. */
   flush(): Promise<void>;
 }
@@ -68,6 +70,7 @@ export async function keepKnownMembers(
       protocol.membership.start({ ...start, wasNeverLinked }, effectsOf(driver, copy, standings));
       protocol.outside.start(cause, (next) => outside.write({ cause: next }));
     },
+    lacksPhase: () => copy.isAbsent && protocol.membership.joining !== "member",
     flush: async () =>
       void (await Promise.all([members, processes, copy, outside, standings].map((file) => file.flush()))),
   };
@@ -76,6 +79,7 @@ export async function keepKnownMembers(
 function effectsOf(driver: Driver, copy: JsonFile, standings: JsonFile): MembershipEffects {
   const { transport } = driver.options;
   const confirm = async (then: () => void): Promise<void> => {
+    await copy.flush();
     if (!(await standings.flush()) || driver.isStopped) return;
     then();
     driver.core.flush();

@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -55,6 +55,12 @@ class TestDaemon {
       isErrTerminal: false,
     });
     return `${text}exit ${status}`.replaceAll(/ +/g, " ");
+  }
+
+  async get(path: string): Promise<Response> {
+    const read = (name: string): Promise<string> => readFile(join(this.#data, name), "utf8");
+    const { url } = JSON.parse(await read("endpoint.json")) as { url: string };
+    return await fetch(url + path, { headers: { authorization: `Bearer ${(await read("token")).trim()}` } });
   }
 
   /** Waits until the list has these names and states. */
@@ -179,14 +185,16 @@ test("a single daemon reclaims its stock after a restart", { tags: "deep" }, asy
 });
 
 test("a removed daemon refuses writes until it is added again, also after a restart", { tags: "deep" }, async () => {
-  const ofAnn = { name: "ann", allowAny: true };
+  const ofAnn = { name: "ann", allowAny: true, drain: "off" };
   const ann = await new TestDaemon().start(ofAnn);
   const ofBob = { name: "bob", peer: [ann.address] };
   const bob = await new TestDaemon().start(ofBob);
   await ann.run("add", "count", "--ack", "1");
   await bob.lists("bob self", "ann linked");
-  await bob.run("members", "remove", "ann");
-  await expect.poll(() => ann.run("doctor")).toContain("was removed from its cluster");
+  const watch = await ann.get("/v1/groups/count/watch");
+  await Promise.all([expect(watch.text()).rejects.toThrow("terminated"), bob.run("members", "remove", "ann")]);
+  expect(await ann.run("doctor")).toContain("was removed from its cluster");
+  for (const path of ["/v1/ready", "/v1/groups/count/watch"]) expect((await ann.get(path)).status).toBe(503);
   await Promise.all([ann.stop(), bob.stop()]);
   await ann.start(ofAnn);
   expect(await ann.run("add", "count")).toMatch(new RegExp(`members add ${ann.id}.*exit 8`, "s"));

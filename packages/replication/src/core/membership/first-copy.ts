@@ -3,10 +3,11 @@ import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { KnownMembers } from "./known-members.ts";
-import type { Survey } from "./survey.ts";
+import { type Survey, isWhole } from "./survey.ts";
 
 /** The founder of a cluster has never been linked either. A few more groups at a peer do not make it a joiner. */
 const MORE = 1.1;
+const FAR_MORE = 2;
 /** Longer than any chain of members that copy from each other. */
 const HOPS_MAX = 16;
 
@@ -55,15 +56,25 @@ export class FirstCopy {
     return theirs > 0 && theirs >= own && peer.link.isDialled === true && this.#known.ids.size === 1;
   }
 
+  /** Whether a member that has already joined a cluster has found the real one in this peer. */
+  beginsAgainAt(peer: Peer): boolean {
+    return groupsOf(peer) > FAR_MORE * this.#survey.ownGroups();
+  }
+
   /** Follows the linked peers, and returns whether the copy is complete. */
   advance(): boolean {
+    const survey = this.#survey;
     for (const peer of this.#core.peers.members.values()) {
       const groups = groupsOf(peer);
       if (groups > 0) this.#sources.add(peer.id);
       this.#groups = Math.max(this.#groups, groups);
     }
-    if (!this.#survey.isLevel || this.#core.storage.failure !== undefined) return false;
-    return (this.#survey.hasWholeSource && this.lacking() <= 0) || this.hops() === HOPS_MAX;
+    if (this.#core.storage.failure !== undefined) return false;
+    // The heir of a member cannot wait for its other peers, because its source is about to go.
+    const isHeir = survey
+      .sources()
+      .some((peer) => this.#known.hasLeft(peer.id) && !survey.awaits(peer) && isWhole(peer));
+    return ((isHeir || (survey.isLevel && survey.hasWholeSource)) && this.lacking() <= 0) || this.hops() === HOPS_MAX;
   }
 
   /**
@@ -81,8 +92,8 @@ export class FirstCopy {
   /** Only an operator declares data lost. A source that has left, or is ephemeral, has given its groups to other members. */
   #isExcused(id: PeerId): boolean {
     const known = this.#known;
-    if (known.isRetired(id) && (known.forgotten.has(id) || this.lacking() <= 0)) return true;
-    return !known.isLasting(id) && this.#survey.hasWholeSource;
+    if (known.isRetired(id) && known.forgotten.has(id)) return true;
+    return (known.isRetired(id) && this.lacking() <= 0) || (!known.isLasting(id) && this.#survey.hasWholeSource);
   }
 }
 

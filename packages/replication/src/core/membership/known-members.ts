@@ -53,7 +53,12 @@ export class KnownMembers {
 
   /** Whether a member has left or was forgotten. Unlike one that was lost, it has nothing more to give. */
   isRetired(id: PeerId): boolean {
-    return !this.#ids.has(id) && (this.forgotten.has(id) || this.standings.get(id)?.state === "left");
+    return !this.#ids.has(id) && (this.forgotten.has(id) || this.hasLeft(id));
+  }
+
+  /** It may still be linked. */
+  hasLeft(id: PeerId): boolean {
+    return this.standings.get(id)?.state === "left";
   }
 
   isEphemeral(id: PeerId): boolean {

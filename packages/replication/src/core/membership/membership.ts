@@ -6,7 +6,7 @@
  * |                  | `new`     | it starts on a storage that has never been linked                   | `first-copy`       |
  * | `new`            | `copying` | a peer has more, so this member joins; see `first-copy.ts`          | `first-copy`       |
  * | `new`            | `member`  | it has fetched what its peers have, so it has founded the cluster   | `first-copy`       |
- * | `member`         | `copying` | it has founded a cluster in this run, is empty, and meets another   | `first-copy`       |
+ * | `member`         | `copying` | in its first run, it dials into a cluster that has far more         | `first-copy`       |
  * | `copying`        | `member`  | its first copy is complete                                          | `first-copy`       |
  * | any of these     | `leaving` | `leave` begins. After a failure or a restart, it is as before       |                    |
  * | `leaving`        | `left`    | peers have confirmed all that it holds. A restart brings it back    | `standings`        |
@@ -15,7 +15,7 @@
 import { ReplicationError, describeRemoval } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import type { Peer } from "../peers/peer.ts";
-import type { Approach, JoiningPhase, Status } from "../wire/messages.ts";
+import type { Approach, JoiningPhase, StandingsMessage, Status } from "../wire/messages.ts";
 import { DepartedPeers } from "./departed-peers.ts";
 import { FirstCopy, type StoredCopy } from "./first-copy.ts";
 import { KnownMembers } from "./known-members.ts";
@@ -68,15 +68,20 @@ export class Membership {
   isEphemeral = false;
   /** See {@link MembershipStart}. What a member may conclude from that ends with its run. */
   wasNeverLinked = false;
+  /** Whether it has been level with its peers at some time in this run, as a `member`. */
+  hasCaughtUp = false;
   readonly #environment: MembershipEnvironment;
   readonly #copy: FirstCopy;
   readonly #exchange: StatusExchange;
+  /** The peers that are linked for the first time, until their status has come. */
+  readonly #strangers = new WeakSet<Peer>();
   #effects: MembershipEffects | undefined;
   #joining: JoiningPhase = "member";
   /** `retiring` is the last part of `leaving`, which takes no writes. */
   #departure: "leaving" | "retiring" | "left" | undefined;
   #stored: StoredPhase | undefined;
   #isReading = true;
+  #isCompleting = false;
 
   constructor(environment: MembershipEnvironment) {
     const { core } = environment;
@@ -157,6 +162,7 @@ export class Membership {
 
   /** Both hellos are known. */
   greet(peer: Peer): void {
+    if (!this.known.ids.has(peer.id)) this.#strangers.add(peer);
     this.known.add(peer.id);
     this.departed.returned(peer);
     this.standings?.greet(peer);
@@ -164,13 +170,21 @@ export class Membership {
 
   onStatus(peer: Peer, status: Status): void {
     if (this.#effects === undefined || peer.hello === undefined) return;
-    const isFirst = peer.status === undefined;
+    const isStranger = this.#strangers.delete(peer);
     this.survey.onStatus(peer, status);
     // Two replacements that start together may meet each other before they meet their cluster.
-    const isUndecided = this.#joining === "new" || (this.wasNeverLinked && this.survey.ownGroups() === 0);
-    if (isUndecided && (isFirst || status.phase === "copying") && this.#copy.beginsAt(peer)) this.#joining = "copying";
+    const mayHaveErred = this.#joining === "member" && this.wasNeverLinked && this.approach === "dials";
+    const isOfCluster = status.phase === "copying" || (isStranger && !peer.isTransient);
+    if (mayHaveErred && isOfCluster && this.#copy.beginsAgainAt(peer)) this.#joining = "copying";
+    if (this.#joining === "new" && this.#joins(peer)) this.#joining = "copying";
     if (this.#joining === "copying") this.advance();
     if (status.isQuestion) this.#exchange.tell(peer);
+  }
+
+  onStandings(peer: Peer, message: StandingsMessage): void {
+    this.standings?.take(peer, message);
+    if (this.known.hasLeft(peer.id) && this.#joining === "copying") this.#environment.compare(peer);
+    this.advance();
   }
 
   beat(): void {
@@ -187,12 +201,35 @@ export class Membership {
     if (this.#joining !== "member") survey.hasten();
     if (this.#joining === "new") {
       const sources = survey.sources();
-      if (sources.some((peer) => this.#copy.beginsAt(peer))) this.#joining = "copying";
+      if (sources.some((peer) => this.#joins(peer))) this.#joining = "copying";
       else if (sources.length > 0 && survey.isLevel) this.#joining = "member";
     }
-    if (this.#joining === "copying" && this.#copy.advance()) this.#joining = "member";
+    if (this.#joining === "copying" && this.#copy.advance()) this.#complete();
+    this.hasCaughtUp ||= this.#joining === "member" && survey.isLevel && survey.sources().length > 0;
     this.#store(this.#effects);
     this.#exchange.tellChange();
+    // A source that leaves must stay until this member knows that it has all of it.
+    this.standings?.confirm(
+      (peer) =>
+        this.#joining !== "copying" || !(survey.awaits(peer) || this.#isCompleting) || this.known.isEphemeral(peer.id),
+    );
+  }
+
+  #joins(peer: Peer): boolean {
+    // Its own groups cannot be counted while it reads its journals, and a job that dials a server brings no cluster.
+    if (this.#environment.isReading() || (this.known.isEphemeral(peer.id) && this.approach !== "dials")) return false;
+    return this.#copy.beginsAt(peer);
+  }
+
+  /** The last groups are in no sum before their commit, so a peer that compared earlier would miss them. */
+  #complete(): void {
+    const { storage } = this.#environment.core;
+    if (this.#isCompleting) return;
+    this.#isCompleting = true;
+    storage.whenSettled(() => {
+      this.#isCompleting = false;
+      if (storage.failure === undefined) this.#joining = "member";
+    });
   }
 
   #store(effects: MembershipEffects): void {
@@ -214,7 +251,7 @@ export class Membership {
       phase: this.#joining,
       storage: environment.core.storage.failure === undefined ? whenSound : "failing",
       expected: isCopying ? this.#copy.record().groups : 0,
-      hops: isCopying ? this.#copy.hops() : 0,
+      hops: isCopying && !this.#isCompleting ? this.#copy.hops() : 0,
       members: this.known.lasting().length + Number(!this.isEphemeral),
     };
   }

@@ -44,8 +44,8 @@ interface StandingsEnvironment {
 }
 
 export class Standings {
-  /** The peers that have stored that this node has left. */
-  readonly confirmed: Set<PeerId> = new Set();
+  /** The peers that have stored that this node has left, and synced their groups. By link. */
+  readonly confirmed: Set<Peer> = new Set();
   readonly #environment: StandingsEnvironment;
   readonly #linked: ReadonlyMap<PeerId, Peer>;
   readonly #all: Map<PeerId, Standing>;
@@ -53,6 +53,8 @@ export class Standings {
   readonly #heardAt = new Map<PeerId, number>();
   /** Peers whose queue had no room for a message. */
   readonly #behind = new WeakSet<Peer>();
+  /** Peers that wait for the confirmation that they have left. */
+  readonly #leavers = new Set<Peer>();
   #beats = 0;
   #correctedAt = -1;
 
@@ -100,6 +102,7 @@ export class Standings {
 
   /** Tells the peers of a step in leaving. */
   announce(): void {
+    this.confirmed.clear();
     if (this.#state === "left") this.#publish();
     else for (const peer of this.#linked.values()) this.#send(peer, []);
   }
@@ -122,11 +125,19 @@ export class Standings {
 
   take(from: Peer, { isReply, isTransient, standings }: StandingsMessage): void {
     from.isTransient = isTransient;
-    if (isReply && this.#state === "left") this.confirmed.add(from.id);
+    if (isReply && this.#state === "left") this.confirmed.add(from);
     this.#merge(standings, from);
     this.#correct();
-    if (standings.some(({ peer, state }) => peer === from.id && state === "left"))
-      this.#save(() => this.#send(from, [], true));
+    if (standings.some(({ peer, state }) => peer === from.id && state === "left")) this.#leavers.add(from);
+  }
+
+  /** Tells the peers that have left, and may go, that this is stored. */
+  confirm(mayGo: (peer: Peer) => boolean): void {
+    for (const peer of this.#leavers) {
+      if (this.#linked.get(peer.id) === peer && !mayGo(peer)) continue;
+      this.#leavers.delete(peer);
+      this.#save(() => this.#send(peer, [], true));
+    }
   }
 
   beat(): void {

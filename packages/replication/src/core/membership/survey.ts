@@ -42,9 +42,8 @@ export class Survey {
     return !this.sources().some((peer) => this.awaits(peer));
   }
 
-  /** Whether a source has joined its cluster. Releases up to 0.4.0 do not say. */
   get hasWholeSource(): boolean {
-    return this.sources().some(({ status }) => (status?.phase ?? "member") === "member");
+    return this.sources().some(isWhole);
   }
 
   backlog(): Backlog {
@@ -94,9 +93,7 @@ export class Survey {
       return false;
     }
     // A request can end before its content is here: by the answer to another question, or while the group is being loaded.
-    for (const lag of watch.differences?.lags() ?? [])
-      if (lag.peer === peer.id && lag.missingHere > 0 && !lag.isStuck && !lag.group.isPaused) return false;
-    return true;
+    return watch.differences?.expectsFrom(peer.id) !== true;
   }
 
   /** Call it regularly while somebody waits. It may cost a list of all groups, so a member that has joined does not by itself. */
@@ -104,6 +101,11 @@ export class Survey {
     for (const peer of this.sources())
       if (peer.status?.storage !== "reading") completeComparison(peer, this.#core.now());
   }
+}
+
+/** Whether a peer has joined its cluster. Releases up to 0.4.0 do not say. */
+export function isWhole({ status }: Peer): boolean {
+  return (status?.phase ?? "member") === "member";
 }
 
 function isSource({ isPartial, canStore }: Peer): boolean {

@@ -158,6 +158,15 @@ export class PeerDifferences {
     }
   }
 
+  /** Whether a peer has told of events that are missing here, and can still arrive. Unlike `lags`, it walks no long vector. */
+  expectsFrom(peer: PeerId): boolean {
+    for (const { group, epoch, theirs, isStuck } of this.#differences.get(peer)?.values() ?? []) {
+      if (theirs === undefined || epoch !== group.epoch || isStuck || group.isPaused) continue;
+      if (!group.vector.includes(theirs)) return true;
+    }
+    return false;
+  }
+
   /** For each peer without a link, how many of the events that it told of have not come from anybody since. */
   *departedLags(view: (key: string) => GroupView | undefined): Generator<[peer: PeerId, events: number]> {
     for (const [peer, leads] of this.#departed) {

@@ -26,8 +26,8 @@ export class Newcomer {
 
   /** A member that selects groups never learns the epochs of all. */
   get #assumesEpochs(): boolean {
-    const { wasNeverLinked, joining } = this.#membership;
-    return wasNeverLinked && (joining !== "member" || this.#core.selection.isPartial);
+    const { wasNeverLinked, hasCaughtUp } = this.#membership;
+    return wasNeverLinked && (!hasCaughtUp || this.#core.selection.isPartial);
   }
 
   /** Whether a loaded group holds only own writes in an assumed epoch, which no other member can have. */

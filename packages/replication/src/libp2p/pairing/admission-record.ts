@@ -70,6 +70,8 @@ export interface OwnStanding {
   /** The member that has reported a removal. */
   readonly removedBy?: string;
   readonly isBanned?: boolean;
+  /** The peers that it has removed since. The cluster has not. */
+  readonly ownRemovals?: readonly string[];
 }
 
 /** As JSON: `admission.json` in the data directory of a daemon, or the secret `pairing` of a program. */

@@ -1,5 +1,5 @@
 import type { AdmittingTransport, Attachment } from "../admission-types.ts";
-import type { AdmissionRecord, AdmittedPeer, InviteInfo } from "./admission-record.ts";
+import type { AdmissionRecord, AdmittedPeer, InviteInfo, Joined } from "./admission-record.ts";
 import { AdmissionStore } from "./admission-store.ts";
 import { DaemonRoll } from "./daemon-roll.ts";
 import { decodeGreeting, encodeGreeting, explainRefusal, ownEntryIn } from "./greeting.ts";
@@ -41,6 +41,8 @@ export class DaemonAdmission extends AdmissionStore {
 
   async answer(peer: string, code: Uint8Array, greeting: Uint8Array): Promise<Uint8Array | undefined> {
     const told = decodeGreeting(greeting);
+    // A removed node must not make the members believe that they are the removed ones.
+    if (code.length === 0 && this.roll.standing?.ownRemovals?.includes(peer) === true) return undefined;
     if (code.length === 0 || this.roll.isFormerCopy(peer, told.passes)) return explainRefusal(this.roll, peer, told);
     const date = this.date(peer, code, told);
     if (date !== undefined) return date;
@@ -48,6 +50,11 @@ export class DaemonAdmission extends AdmissionStore {
     if (!(await this.redeem(peer, code, ownEntryIn(told, peer)?.lock))) return undefined;
     this.roll.takeEntries(peer, told.roll);
     return encodeGreeting(this.roll, peer);
+  }
+
+  override join(joined: Joined): Promise<void> {
+    this.roll.rejoined();
+    return super.join(joined);
   }
 
   /** Those that are open, oldest first. */

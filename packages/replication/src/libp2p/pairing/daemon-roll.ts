@@ -30,7 +30,7 @@ export class DaemonRoll extends AdmissionRoll {
     const known = this.standing?.at ?? 0;
     const at = bannedAt ?? known;
     if (this.removedBy !== undefined || !(at >= known)) return false;
-    this.#stand({ at, removedBy: by, isBanned: bannedAt !== undefined });
+    this.#stand({ ...this.standing, at, removedBy: by, isBanned: bannedAt !== undefined });
     return true;
   }
 
@@ -40,7 +40,22 @@ export class DaemonRoll extends AdmissionRoll {
     if (removedBy !== undefined && (peer === removedBy || isBanned !== true)) this.#stand({ at });
   }
 
+  override decide(peer: string, isRemoved: boolean, label: string, isBanned?: boolean): () => void {
+    const { standing } = this;
+    if (isRemoved && standing?.removedBy !== undefined)
+      this.standing = { ...standing, ownRemovals: [...new Set([...(standing.ownRemovals ?? []), peer])] };
+    return super.decide(peer, isRemoved, label, isBanned);
+  }
+
+  /** A member has accepted an invite from this node. */
+  rejoined(): void {
+    if (this.standing?.removedBy !== undefined) this.#stand({ at: this.standing.at });
+  }
+
   #stand(standing: OwnStanding): void {
+    // As on a paired device, whom it has removed while it was no member does not count after its return.
+    const withdrawn = standing.removedBy === undefined ? this.standing?.ownRemovals : undefined;
+    for (const peer of withdrawn ?? []) if (this.isRemoved(peer)) this.erase(peer);
     this.standing = standing;
     this.changed();
   }

@@ -164,4 +164,6 @@ test("a daemon counts as removed by the latest decision that it has heard of", (
   expect(known.takeRemoval(ANN, 60)).toBe(true);
   known.decide(ANN, true, "", true);
   expect(known.removedBy).toBeUndefined();
+  known.rejoined();
+  expect([known.removedBy, known.isBanned(ANN)]).toEqual([undefined, false]);
 });

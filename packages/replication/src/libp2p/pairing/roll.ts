@@ -119,6 +119,11 @@ export class AdmissionRoll implements Roll {
     this.onDiscard?.();
   }
 
+  /** Forgets the decision about a peer, without making another. */
+  protected erase(peer: string): void {
+    this.#entries.delete(peer);
+  }
+
   /** Changes fields of a peer's entry, or of `own`. Returns a function that restores the entry's name. */
   amend(peer: string, fields: Partial<Pick<Entry, "label" | "renames" | "lock">>): () => void {
     const known = peer === this.self ? this.own : this.get(peer);

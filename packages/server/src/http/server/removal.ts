@@ -1,0 +1,20 @@
+// Sends the watchers and editors of a removed daemon to another node, because no further change reaches this one.
+import type { Socket } from "node:net";
+import type { Node } from "@coppice/replication";
+import { NodeInternals } from "@coppice/replication/internal";
+import type { FastifyInstance } from "fastify";
+
+export function endStreamsAtRemoval(app: FastifyInstance, node: Node): void {
+  const internals = new NodeInternals(node);
+  const sockets = new Set<Socket>();
+  app.addHook("preHandler", ({ headers, routeOptions, raw: { socket } }, _reply, done) => {
+    if (headers.upgrade?.toLowerCase() !== "websocket" && !/\/watch(es)?$/.test(routeOptions.url ?? "")) return done();
+    if (internals.membership.phase === "removed") return done(internals.membership.refusal());
+    if (!sockets.has(socket)) sockets.add(socket.once("close", () => sockets.delete(socket)));
+    done();
+  });
+  const stop = internals.onNotice(({ code }) => {
+    if (code === "MEMBER_REMOVED") for (const socket of sockets) socket.destroy();
+  });
+  app.addHook("onClose", async () => stop());
+}
