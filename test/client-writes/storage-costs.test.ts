@@ -160,3 +160,26 @@ it("a refused write keeps a client from being erased until its field is correcte
     ]);
     await eraseClient(node);
   }));
+
+it("a refused keystroke costs about its own size among short rows of several visits", { tags: "deep" }, () =>
+  onSite(async (site) => {
+    await site.serve();
+    for (let visit = 0; visit < 5; visit++) {
+      const { cards } = await site.open("ann");
+      await cards.putAll(Array.from({ length: 100 }, (_, at) => ({ board: "home", id: `${at}.${visit}`, n: at })));
+      await site.rest();
+    }
+    const { node, cards } = await site.open("ann");
+    for (let at = 0; at < 12; at++) {
+      cards.update(["home", `${at}.0`], { title: "bad" });
+      await site.rest();
+    }
+    const [, ...later] = await node.superseded();
+    expect(later.map(({ bytes }) => bytes < 500)).toEqual(Array(11).fill(true));
+    for (const [index, { id, epoch, serial }] of later.entries()) {
+      const rows = Object.entries((await node.readSuperseded(id, epoch, serial))?.value as object);
+      const refused = rows.filter((row) => JSON.stringify(row).includes("bad"));
+      expect([rows.length, JSON.stringify(refused)]).toEqual([500, expect.stringContaining(`${index + 1}.0`)]);
+    }
+  }),
+);

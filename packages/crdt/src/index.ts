@@ -33,6 +33,7 @@ export { type OrSetMutator, orSet } from "./types/or-set.ts";
 export { jsonTrouble, parseExactJson } from "./exact-json.ts";
 export { fromJSON } from "./types/plain-data.ts";
 export { type PnCounterMutator, type PnCounterView, pnCounter } from "./types/pn-counter.ts";
+export { alignState } from "./kernel/aligned-state.ts";
 export { type DeadRows, deadRows } from "./kernel/dead-rows.ts";
 export { recount } from "./kernel/rules.ts";
 export { noteLoad } from "./loads/load-note.ts";

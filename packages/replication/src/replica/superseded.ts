@@ -3,7 +3,7 @@ import { type GroupId, type BaseGroupStorage, type SupersededState, encodeGroupI
 import { decodeJson } from "../bytes.ts";
 import { keptBody, keptType } from "../core/group/kept-state.ts";
 import { type SetAsideWrite, openWrite, roundPrefix } from "../client/rebase/set-aside-writes.ts";
-import { PATCH, applyPatch, baseNoteName, baseOf } from "../client/rebase/state-patches.ts";
+import { applyPatch, baseNoteName, baseOf } from "../client/rebase/state-patches.ts";
 import { ReplicationError } from "../error.ts";
 
 /**
@@ -51,15 +51,8 @@ export async function* keptStates(
       if (serial !== undefined) {
         const name = encodeGroupId(state.id) + baseNoteName(state.epoch, serial);
         if (base?.name !== name) base = { name, body: await readBase(storage, state, serial) };
-        const { type, body } = state;
         // Without its base it is listed with its writes, and has no value.
-        if (base.body)
-          state = {
-            ...state,
-            type: type.slice(PATCH.length),
-            body: applyPatch(base.body, body),
-            storedBytes: body.length,
-          };
+        if (base.body) state = { ...state, ...applyPatch(base.body, state), storedBytes: state.body.length };
       }
       const [prefix, rounds] = [roundPrefix(state), []] as [string, NonNullable<KeptState["rounds"]>[number][]];
       for await (const notes of storage.listNotes?.({ prefix, id: state.id }) ?? [])

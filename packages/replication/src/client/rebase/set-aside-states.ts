@@ -3,7 +3,7 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import type { GroupSnapshot } from "@coppice/storage";
 import type { Run } from "../../core/events/run.ts";
 import { Corrections } from "./corrections.ts";
-import { PATCH, makePatch } from "./state-patches.ts";
+import { makePatch } from "./state-patches.ts";
 import type { Rebase } from "./rebase.ts";
 import { type SetAsideWrite, roundNote } from "./set-aside-writes.ts";
 import { HeldWrites } from "../common/write-ids.ts";
@@ -71,9 +71,8 @@ export class SetAsideStates {
     const mayPatch =
       this.#ownsStorage() && this.#removals === 0 && rebase !== undefined && whole.body.length >= PATCHED_BYTES_MIN;
     const base = mayPatch ? this.#bases.get(key) : undefined;
-    const patch = base?.epoch === whole.epoch ? makePatch(base.serial ?? 0, base.body, whole.body) : undefined;
-    const state =
-      patch && patch.length < whole.body.length / 2 ? { ...whole, type: PATCH + whole.type, body: patch } : whole;
+    const patch = base?.epoch === whole.epoch ? makePatch(base.serial ?? 0, base.body, whole) : undefined;
+    const state = patch && patch.body.length < whole.body.length / 2 ? { ...whole, ...patch } : whole;
     this.keep(state, writes);
     if (mayPatch && state === whole) this.#bases.set(key, whole);
     const { body: _, ...name } = state;
