@@ -78,7 +78,7 @@ it.for(["bad good", "good bad good", "bad good bad good bad"])(
     onSite(async (site) => {
       const server = await serve(site);
       site.isOffline = true;
-      // No doubt may last until its time limit.
+      // No wait may last until its time limit.
       const ann = await site.open("ann", { syncIntervalMs: 5000 });
       const ids = titles.split(" ").map((title, index) => `${index}${title}`);
       for (const id of ids) await file(ann, id, id.slice(1));
@@ -116,7 +116,7 @@ it.for(["one visit", "a reload", "a refusal"])(
     }),
 );
 
-it("an online write that overtakes an earlier one counts", () =>
+it("an online write that needs a row behind a full window counts", () =>
   onSite(async (site) => {
     const server = await serve(site);
     const { node, cards } = await site.open("ann");

@@ -227,6 +227,18 @@ it("a moved write is acknowledged with the deletion although the next epoch is r
   });
 });
 
+it("a write that its author's deletion has discarded is not acknowledged", async () => {
+  await withRows(false, async (site, ann) => {
+    site.network.partition("ann", "server");
+    const outcome = Promise.allSettled([transact(() => ann.cards.put(row("p2")), ACK)]);
+    await ann.node.delete(P);
+    await (await openTable(ann.node, CARDS, { partition: "p", recreate: true })).put(row("p3"));
+    site.network.heal();
+    await ann.node.connect(SERVER);
+    expect(await outcome).toMatchObject([{ status: "rejected", reason: { code: "FORBIDDEN" } }]);
+  });
+});
+
 it("a move that has arrived before a refused deletion is acknowledged", async () => {
   await withRows(true, async (site, ann) => {
     const { node, cards } = ann;

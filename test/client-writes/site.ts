@@ -122,6 +122,10 @@ export class Site {
     }
   }
 
+  closeAll(): Promise<void> {
+    return this.close(...this.#devices.keys());
+  }
+
   /** Waits until all devices have been saved for two seconds. Returns false if that does not happen. */
   async rest(limitMs = 60_000): Promise<boolean> {
     const isSaved = (node: Client): boolean => saveState(node).getSnapshot().status === "saved on the server";

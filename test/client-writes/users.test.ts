@@ -146,3 +146,20 @@ it.for(["typo", () => "typo"])(
       expect(written).toEqual(["x by ann"]);
     }),
 );
+
+it("writes that the server holds as copies do not displace another user's on a restored device", () =>
+  onSite(async (site) => {
+    await serve(site);
+    const visit = (user: string) => site.open("device", { user, credential: user });
+    for (const user of ["bob", "ann"]) await (await visit(user)).cards.put({ board: "p", id: user });
+    const backup = await site.backup("device");
+    const setAside = async (): Promise<number> => {
+      const ann = await visit("ann");
+      await stayOnline(ann);
+      return (await ann.node.superseded()).length;
+    };
+    expect(await setAside()).toBe(1);
+    await site.close("device");
+    site.disks.set("device", backup);
+    expect(await setAside()).toBe(0);
+  }));

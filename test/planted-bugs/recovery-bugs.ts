@@ -40,6 +40,20 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
     byTest("deletions.deep", "'p>q x bad, -p' leaves 'p.x p.y r.w'; restart: false"),
   ),
   bug(
+    "order: a server takes a write although it has dropped the one before it",
+    "serving/gate",
+    "if (follows && !isFailing)",
+    "if (true)",
+    byTest("order", "a write behind a refused one is not overtaken while it is rebased"),
+  ),
+  bug(
+    "order: a reload forgets the places of writes",
+    "node/driver",
+    "this.provisional.sequence.take(note);",
+    ";",
+    byTest("order", "a script leaves the same data if it is offline, with one page"),
+  ),
+  bug(
     "rollback: a state with rejected own writes is not kept",
     "fleet/rollback",
     "hasOwn || (hasLost",

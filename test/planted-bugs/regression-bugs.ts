@@ -17,15 +17,20 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
     file: `${REPLICATION}/client/protocol/writes/own-writes.js`,
     find: "const unheld = held ?",
     replace: "const unheld = false ?",
-    oracle: "delivery",
+    test: {
+      file: "test/client-writes/users.test.ts",
+      name: "writes that the server holds as copies do not displace another user's on a restored device",
+    },
   },
   {
     name: "a write that its author's deletion has discarded is acknowledged",
     file: `${REPLICATION}/client/protocol/writes/awaited-writes.js`,
     find: "isEnded && this.#core.notes.hasTies(group)",
     replace: "isEnded",
-    oracle: "confirmation",
-    hasChecks: true,
+    test: {
+      file: "test/client-writes/refused-deletions.test.ts",
+      name: "a write that its author's deletion has discarded is not acknowledged",
+    },
   },
   {
     name: "a refused deletion and insertion bar a deletion",
@@ -50,15 +55,5 @@ export const SIMULATION_BUGS: readonly (PlantedBug & { readonly seed: number })[
     oracle: "selection",
     isOfAccess: true,
     seed: 15_133,
-  },
-  {
-    name: "the intruder's link ignores a pause",
-    file: "test/dist/simulation/access/member.js",
-    find: "this.#unread.set(link, []);",
-    replace: ";",
-    oracle: "secrecy",
-    isOfAccess: true,
-    hasChecks: true,
-    seed: 19_444,
   },
 ];

@@ -14,27 +14,6 @@ export function drawProtocol(seed: number, node: string): Protocol {
   };
 }
 
-/** This world of `planted-bugs/seeds.json` reaches its rare case only with the packets of links without leases. */
-const UNLEASED_SEED = 634;
-const UNLEASED: Protocol["features"] = [
-  "many-actors",
-  "resume",
-  "fences",
-  "short-vectors",
-  "summary",
-  "sparse-relay",
-  "vouching",
-  "sole",
-  "bundle",
-  "quiet",
-  "tombstones",
-];
-
-/** Limits the features in that world. */
-export function pinFeatures(seed: number, options: Partial<CoreOptions>): Partial<CoreOptions> {
-  return seed === UNLEASED_SEED ? { ...options, features: options.features ?? UNLEASED } : options;
-}
-
 /** The vector that a sketch stands for, if its sender's vector is still similar; any other message itself. */
 export function expanded(message: Message, sender: Core | undefined): Message {
   if (message.kind !== "short" || message.table.length === 0) return message;

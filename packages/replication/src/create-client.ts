@@ -81,9 +81,20 @@ async function assemble(parts: NodeParts): Promise<{ node: BaseNode; role: Local
   return { node: new BaseNode(role), role };
 }
 
+/** The older writes of a guest are ordered by their times. */
+const GUEST_PLACES = 500;
+
 /** A guest has no server yet. Any finite message size makes it note what each write means, which that server will need. */
 function guestRole(environment: RoleEnvironment): CoreRole {
   const provisional = new ProvisionalWrites(environment, () => Number.MAX_SAFE_INTEGER);
   const backlog = new GuestBacklog(provisional.notes);
-  return { unacknowledgedMax: Infinity, provisional, changed: (group) => backlog.changed(group) };
+  return {
+    unacknowledgedMax: Infinity,
+    provisional,
+    changed: (group) => backlog.changed(group),
+    committing: ({ changes }) => {
+      provisional.sequence.trim(GUEST_PLACES);
+      provisional.sequence.store(changes.notes);
+    },
+  };
 }

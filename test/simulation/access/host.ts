@@ -2,7 +2,7 @@
 import { createActor, unixMs } from "@coppice/crdt";
 import { Core, type CoreEffects, type CoreOptions, type Group, nodeBytes } from "@coppice/replication/testing";
 import { type GroupCommit, type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
-import { drawProtocol, pinFeatures } from "../features.ts";
+import { drawProtocol } from "../features.ts";
 import { type Content, TYPES, contentIn, drawOperation, perform } from "./content.ts";
 import type { Ledger, Write } from "./ledger.ts";
 import { ModelStore } from "./model-store.ts";
@@ -84,11 +84,9 @@ export class Host {
       heartbeatMs: HEARTBEAT_MS,
       snapshotIntervalMs: () => snapshotIntervalMs,
       idleGraceMs: random.pick([100, 60_000]),
-      ...pinFeatures(this.#stage.seed, {
-        ...drawProtocol(this.#stage.seed, this.name),
-        smallStateBytes: 0,
-        ...this.#role.options(this.incarnation),
-      }),
+      ...drawProtocol(this.#stage.seed, this.name),
+      smallStateBytes: 0,
+      ...this.#role.options(this.incarnation),
     });
     this.core = core;
     for (const { row, records, journalEnd, nextPosition } of this.store.groups.values()) {
@@ -97,6 +95,7 @@ export class Host {
     }
     for (const note of this.store.notes.values())
       if (note.name.startsWith("w")) core.serverLink?.provisional.notes.take(note, false);
+      else if (note.name.startsWith("o")) core.serverLink?.provisional.sequence.take(note);
     for (const note of this.store.notes.values()) if (note.name === "i") core.serverLink?.retention.runs.take(note);
     for (const group of core.groups.values()) if (group.hasJournalTail) core.load(group, nothing);
     return core;

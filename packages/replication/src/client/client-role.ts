@@ -103,9 +103,18 @@ class ClientRole extends LocalRole {
     return this.#link.hold(key);
   }
 
-  protected override probe(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
-    if (this.driver.core.peers.size === 0 || this.#link.credentials.isRejected) return Promise.resolve(false);
-    return this.#probes.ask(key, typeName, signal);
+  protected override async probe(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
+    const { driver } = this;
+    const { answers, credentials } = this.#link;
+    if (driver.core.peers.size === 0 || credentials.isRejected) return false;
+    const isNowhere = await this.#probes.ask(key, typeName, signal);
+    if (!answers.isPostponed(key)) return isNowhere;
+    // The level follows this device's earlier writes. If they take longer, the group opens as it does offline.
+    const begin = (done: () => void): (() => void) =>
+      driver.subscriptions.ticks.add(() => answers.isPostponed(key) || done());
+    await waitFor({ environment: driver, timeoutMs: ANSWER_MS, signal, begin });
+    const mayRead = this.#link.answerTo(key) !== undefined && !this.#lacks(key, "read");
+    return !driver.core.groups.has(key) && (isNowhere || (mayRead && (await this.#probes.ask(key, typeName, signal))));
   }
 
   protected override permit(

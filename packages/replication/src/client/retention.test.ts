@@ -356,7 +356,14 @@ describe("retained runs", () => {
     const commit = vi.spyOn(storage, "commit");
     for (let count = 0; count < 5; count++) await counter.mutate((value) => value.increment(1), TAKEN);
     await ann.sync();
-    expect(commit.mock.calls.map(([{ notes }]) => notes)).toEqual(Array.from({ length: 5 }));
+    // The first write stores its place in the order of the device.
+    expect(commit.mock.calls.map(([{ notes = [] }]) => notes.map(({ name }) => name[0]))).toEqual([
+      ["o"],
+      [],
+      [],
+      [],
+      [],
+    ]);
     expect((await site.retained("ann")).reduce((sum, length) => sum + length)).toBeLessThan(300);
   });
 

@@ -1,4 +1,5 @@
 // A large write in each direction that a link can have: it continues after a break, and holds nothing else up.
+import { setTimeout as sleep } from "node:timers/promises";
 import { lwwMap } from "@coppice/crdt";
 import { describe, expect, test } from "vitest";
 import { Application } from "./clients.test-support.ts";
@@ -52,13 +53,17 @@ describe.for(["between members", "to a client", "from a client"])("a large write
     expect(line.bytes).toBeLessThan(1.01 * BYTES);
   });
 
-  test("lets a write of another group pass", async () => {
+  test("lets a write of another group pass", { tags: "deep" }, async () => {
     await using app = new Application();
+    app.users.set("ann", { id: "ann", rules: { write: [["photos"]] } });
     const { line, photos, notes, carryUntil } = await setUp(app, way);
     line.isNarrow = true;
     await photos.set("large", BYTES);
     await carryUntil(() => line.bytes > 0);
     await notes.set("small");
+    await carryUntil(() => line.bytes > 100_000);
+    // A member lets it wait first.
+    if (way === "between members") await sleep(600);
     await carryUntil(() => notes.has("small"));
     expect(photos.has("large")).toBe(false);
     await carryUntil(() => photos.has("large"), Infinity);

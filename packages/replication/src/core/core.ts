@@ -620,7 +620,7 @@ export class Core {
   #sendQueues(): void {
     this.#isSending = true;
     for (const peer of this.peerTable.members.values()) {
-      for (const key of peer.flush((link, frame) => this.#effects.send(link, frame))) {
+      for (const key of peer.flush((link, frame) => this.#effects.send(link, frame), this.#steadyNow)) {
         const group = this.table.groups.get(key);
         if (group !== undefined) this.#sync.antiEntropy.tell(peer, group, "tell");
       }

@@ -18,6 +18,7 @@ import { Core, type RoleEnvironment } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
 import { markProcess, markRecounting } from "../core/group/actor-layout.ts";
 import { WRITE_NOTE } from "../client/rebase/write-notes.ts";
+import { ORDER_NOTE } from "../client/rebase/write-sequence.ts";
 import { nodeBytes } from "../core/node-name.ts";
 import type { NoticeSubject } from "../core/notice.ts";
 import { ServerLink } from "../client/protocol/link.ts";
@@ -272,8 +273,11 @@ export class Driver {
    * loaded next, in the background. `domain` limits it to one domain, and `isNew` to the rows that the core lacks.
    */
   async list(signal: AbortSignal | undefined, domain?: string, isNew?: (row: CatalogueRow) => boolean): Promise<void> {
-    for (const note of this.provisional?.isJudged ? await this.listNotes(WRITE_NOTE) : []) {
-      if (domain === undefined || domain === domainOf(note.id)) this.provisional?.notes.take(note, false);
+    if (this.provisional?.isJudged) {
+      const [notes, marks] = await Promise.all([this.listNotes(WRITE_NOTE), this.listNotes(ORDER_NOTE)]);
+      const isListed = ({ id }: GroupNote): boolean => domain === undefined || domain === domainOf(id);
+      for (const note of notes.filter(isListed)) this.provisional.notes.take(note, false);
+      for (const note of marks.filter(isListed)) this.provisional.sequence.take(note);
     }
     const first: string[] = [];
     const options = { deleted: true, journalled: true, ...(signal && { signal }), ...(domain && { prefix: [domain] }) };

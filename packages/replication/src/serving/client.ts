@@ -113,8 +113,8 @@ export class Client extends Peer {
   recheckAt = 0;
   #waiting: WaitingMessage[] = [];
   #waitingBytes = 0;
-  /** The keys of the groups in waiting bundles. Later messages about them wait too, or they would overtake a write. */
-  readonly bundled: Set<string> = new Set();
+  /** The keys of the groups in waiting writes. Later messages about them wait too, or they would overtake a write. */
+  readonly writing: Set<string> = new Set();
   /** Groups that are read for waiting messages. */
   readonly loading: Set<Group> = new Set();
   /** The origins under which it is present, by group key. */
@@ -236,7 +236,8 @@ export class Client extends Peer {
     if (this.lastUser === undefined && this.#waitingBytes + bytes > UNIDENTIFIED_BYTES_MAX) return void this.dropped++;
     this.#waiting.push({ message, bytes });
     this.#waitingBytes += bytes;
-    if (message.kind === "bundle") for (const { group } of contentsOf(message)) this.bundled.add(group.key);
+    if (message.kind === "bundle") for (const { group } of contentsOf(message)) this.writing.add(group.key);
+    if (message.kind === "events") this.writing.add(message.group.key);
   }
 
   dropWaitingWrites(): void {
@@ -250,7 +251,7 @@ export class Client extends Peer {
     const waiting = this.#waiting;
     this.#waiting = [];
     this.#waitingBytes = 0;
-    this.bundled.clear();
+    this.writing.clear();
     return waiting;
   }
 }

@@ -3,7 +3,7 @@
  *
  * | a client sends             | it counts when                                                                 |
  * |----------------------------|--------------------------------------------------------------------------------|
- * | events                     | it may `write`, and they pass `ClientWrites`                                   |
+ * | events                     | it may `write`, the write that they name is here, and they pass `ClientWrites` |
  * | bundle                     | all its parts count as `events`; see `ClientBundles`                           |
  * | vector, short              | it may `read`; a later epoch only with `delete`                                |
  * | check, point, remind       | it may `read`, and they are questions                                          |
@@ -138,7 +138,7 @@ export class ClientGate {
     const key = "group" in message ? message.group.key : message.key;
     const verdict = this.#judge(client, key, message, needed);
     if (verdict === "wait") return client.wait(message, bytes);
-    if (verdict === "drop") return;
+    if (verdict === "drop" || (message.kind === "events" && !this.#isInTurn(client, message, bytes))) return;
     if (message.kind === "short") return this.#expand(client, this.#core.groups.get(key), message, bytes);
     if (!("group" in message) || this.#isInEpoch(client, message))
       this.#handle(client, this.#core.groups.get(key), message);
@@ -174,6 +174,7 @@ export class ClientGate {
     const verdicts = contents.map((part) => this.#judge(client, part.group.key, part, "write"));
     if (verdicts.includes("drop")) return;
     if (verdicts.includes("wait")) return client.wait(bundle, bytes);
+    if (!this.#isInTurn(client, bundle, bytes)) return;
     // A deletion that precedes a part is no part of the transaction, so it counts by itself.
     if (!all(bundle.parts, (part) => this.#isInEpoch(client, part))) return;
     const { deletions = [] } = bundle;
@@ -188,6 +189,21 @@ export class ClientGate {
       this.#environment.bundles.onBundle(client, bundle)
     )
       for (const deletion of deletions) this.#isInEpoch(client, deletion);
+  }
+
+  /** Whether the client's preceding write is here. If that waits, so does this one. If it was dropped, so is this one. */
+  #isInTurn(client: Client, message: Events | Bundle, bytes: number): boolean {
+    const parts = message.kind === "bundle" ? message.parts : [message];
+    const after = parts[0]?.after;
+    // The answer must not tell what others have written to a group that the client may not read.
+    const known = after && actorNode(after.actor) === client.node ? this.#core.groups.get(after.key) : undefined;
+    const follows = after === undefined || known?.vector.covers(after.actor, after.seq) === true;
+    // Without an answer, the client would soon take the group for stuck, and give up its order.
+    const isFailing = this.#core.storage.failure !== undefined && client.features.has("order");
+    if (follows && !isFailing) return true;
+    if (after && client.writing.has(after.key)) client.wait(message, bytes);
+    else for (const part of parts) this.#environment.writes.refuseEarly(client, part);
+    return false;
   }
 
   /** Checks the level, and loads the group. The client receives the reason if a message is dropped. */
@@ -211,7 +227,7 @@ export class ClientGate {
     const group = this.#core.groups.get(key);
     if (group?.phase === "failed" || !this.#environment.holds(key)) return drop("unavailable");
     const isReady = group === undefined || !needsState(group, message) || this.#load(client, group);
-    return isReady && !client.bundled.has(key) ? "pass" : "wait";
+    return isReady && !client.writing.has(key) ? "pass" : "wait";
   }
 
   /** Whether the group is in the epoch of the message or a later one, or could be taken there. */

@@ -41,6 +41,7 @@ export interface ClientLevelsEnvironment {
   readonly clientPresence: ClientPresence;
   /** Whether this node replicates the group of a key. */
   holds(key: string): boolean;
+  isChecked(key: string): boolean;
   tellFeatures(client: Client): void;
 }
 
@@ -192,13 +193,18 @@ export class ClientLevels {
     return rosters.has(domainOf(decodeGroupKey(key))) ? "read" : level;
   }
 
+  #isUnconditional({ features, login }: Client, key: string): boolean {
+    return features.has("order") && login.ruledLevelOf(key) !== "none" && !this.#environment.isChecked(key);
+  }
+
   /** Tells the levels of listed groups in one message without their names, where that is shorter. */
   #setAll(client: Client, changes: readonly Change[]): void {
     const untold = new Map<string, Level>();
     for (const { key, level } of changes)
       if (level !== undefined && this.#environment.holds(key)) untold.set(key, level);
     if (LEVELS_PER_ACCESS * untold.size >= client.listed.length && client.listed.some((key) => untold.has(key))) {
-      client.tell({ kind: "levels", levels: client.listed.map((key) => untold.get(key)) });
+      const unconditional = client.listed.map((key) => untold.has(key) && this.#isUnconditional(client, key));
+      client.tell({ kind: "levels", levels: client.listed.map((key) => untold.get(key)), unconditional });
       for (const key of client.listed) untold.delete(key);
     }
     for (const { key, level } of changes) this.#set(client, key, level, !untold.has(key));
@@ -219,7 +225,12 @@ export class ClientLevels {
       this.#environment.lookups?.group(client, key);
     client.levels.set(key, level);
     if (!isHeld || !isTold)
-      client.tell({ kind: "access", level: isHeld || level === "none" ? level : "unavailable", selection: key });
+      client.tell({
+        kind: "access",
+        level: isHeld || level === "none" ? level : "unavailable",
+        selection: key,
+        isUnconditional: this.#isUnconditional(client, key),
+      });
     if (level !== "none") this.#tellPresence(client, key);
   }
 

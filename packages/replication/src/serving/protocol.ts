@@ -139,6 +139,7 @@ export class ClientProtocol implements Serving {
       ...environment,
       clientPresence,
       holds,
+      isChecked: (key) => effects.guard.covers(key),
       tellFeatures,
       lookups: effects.lookups,
     });

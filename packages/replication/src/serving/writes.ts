@@ -285,6 +285,12 @@ export class ClientWrites {
     this.#refuse(client, ref, objection.reason, objection.entry);
   }
 
+  /** The client sends the run again at its turn, so this is not logged. */
+  refuseEarly(client: Client, { group: { key, epoch }, run }: Events): void {
+    const { actor, firstSeq: seq } = Run.decode(run);
+    client.reply(encodeAnyMessage({ kind: "refusal", key, epoch, actor, seq, cause: "early", reason: "" }), key);
+  }
+
   #refuse(client: Client, { key }: GroupRef, reason: string, entry?: string): void {
     client.tell({ kind: "access", level: "refused", selection: key });
     const user = client.user === undefined ? "" : userOf(client, key).id;

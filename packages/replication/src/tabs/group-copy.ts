@@ -16,6 +16,7 @@ import type { PeerId } from "../transport.ts";
 import type { HolderLink } from "./holder-link.ts";
 import type { Copy, Update } from "./messages.ts";
 import { type FormerCopy, Reset } from "./reset.ts";
+import { placesIn } from "./write-order.ts";
 
 /** What a copy needs of its `TabDriver`. */
 type CopyDriver = Driver & { readonly provisional: ProvisionalWrites; resets: number; renewals: number };
@@ -100,6 +101,7 @@ export class GroupCopy {
       epoch,
       vector: this.#held,
       runs: runs.map(({ bytes }) => bytes),
+      places: placesIn(this.#driver.provisional.sequence, this.group.key, runs),
       isAltered: this.#mustBeReset(),
       resets: this.resets,
       owners: this.owners,

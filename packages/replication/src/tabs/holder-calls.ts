@@ -29,6 +29,7 @@ import type { MutateOptions } from "../replica/write.ts";
 import type { WaitOptions } from "../waiting.ts";
 import { type Copy, type Forwarded, type Packed, pack, packMeta, unpack } from "./messages.ts";
 import { Subscription, bytesOf } from "./subscription.ts";
+import { appendWrites } from "./write-order.ts";
 
 export interface PackedGroup extends Omit<LoadedGroup, "row" | "snapshot"> {
   readonly row: Packed<StoredGroup["row"]>;
@@ -91,6 +92,7 @@ export class HolderCalls {
       if (provisional && note.name.startsWith(WRITE_NOTE)) provisional.notes.take(note, true);
       else core.pipeline.note(note);
     }
+    if (provisional?.isJudged) appendWrites(provisional.sequence, core.groups, copies);
     const taken = copies.map(async (copy) => {
       (this.subscriptions.get(encodeGroupId(copy.id)) ?? (await this.#subscribe(copy, signal))).take(copy);
     });

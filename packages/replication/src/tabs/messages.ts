@@ -11,7 +11,7 @@
  * The holder's own tab gets a number of its `Shelf` in place of the news.
  * The holder has the Web Lock of the first name, and each tab that of the last: the browser releases them when a tab ends.
  */
-import { type Actor, type TimeShift, VersionVector } from "@coppice/crdt";
+import { type Actor, type Dot, type TimeShift, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupMeta, StorageError } from "@coppice/storage";
 import type { LoginStatus } from "../client/protocol/own-credentials.ts";
 import type { WriteNote } from "../client/rebase/write-note.ts";
@@ -161,6 +161,8 @@ export interface Copy extends WithVector {
   readonly type: string;
   readonly epoch: number;
   readonly runs: readonly Uint8Array[];
+  /** The order of the runs among the tab's writes; see `placesIn`. A released tab does not send it. */
+  readonly places?: readonly (readonly [write: Dot, place: number])[];
   /** Its state is not what its vector says; see `OwnLevel.isAltered`. */
   readonly isAltered: boolean;
   /** The last `Update.resets` that the tab had heard. A released tab does not send it. */

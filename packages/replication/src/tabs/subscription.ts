@@ -4,7 +4,7 @@ import { asProvisional } from "../client/rebase/provisional-engine.ts";
 import { copyMeta } from "./copy-meta.ts";
 import type { Core } from "../core/core.ts";
 import type { Group, GroupView } from "../core/directory/group.ts";
-import { RunCollector, eventsOf } from "../core/events/run-parts.ts";
+import { eventsOf, splitRun } from "../core/events/run-parts.ts";
 import { Run } from "../core/events/run.ts";
 import { chainRuns } from "../core/events/upcoming.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
@@ -28,12 +28,7 @@ export function bytesOf(runs: readonly Run[] = []): Uint8Array[] {
 
 /** A tab's rebase joins runs, and a client sends a run under one login. */
 function byOwner(run: Run, owners: NonNullable<Copy["owners"]>): Run[] {
-  const collector = new RunCollector(Infinity);
-  return [...eventsOf(run)].flatMap((event) => {
-    const number = writeNumber(event);
-    collector.add(event);
-    return event.seq < run.lastSeq && owners.get(number) === owners.get(number + 1) ? [] : collector.take();
-  });
+  return splitRun(run, (event) => owners.get(writeNumber(event)));
 }
 
 export class Subscription {

@@ -99,7 +99,9 @@ export class TabDriver extends Driver {
     this.#notes = [];
     for (const copy of written) {
       copy.outbox = [];
-      if (!copy.hasUnstored) copy.owners.clear();
+      if (copy.hasUnstored) continue;
+      copy.owners.clear();
+      this.provisional.sequence.unload(copy.group.key);
     }
   }
 

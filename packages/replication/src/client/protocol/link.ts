@@ -37,7 +37,8 @@ import { Retention } from "./writes/retention.ts";
 import type { Commit } from "../../core/lifecycle/commit-contents.ts";
 import { PartialMessages } from "../../core/sync/partial-messages.ts";
 import { ProvisionalWrites } from "../rebase/provisional-writes.ts";
-import { DoubtedLevels } from "./writes/doubted-levels.ts";
+import { allows } from "../../core/levels.ts";
+import { ServerAnswers } from "./server-answers.ts";
 import { clientSections } from "./sections.ts";
 import type { ClientCore } from "./client-core.ts";
 import { ServerClock } from "./server-clock.ts";
@@ -95,11 +96,9 @@ export class ServerLink implements CoreRole {
   declare readonly retention: Retention;
   readonly #greeting: Greeting;
   readonly #closed: ClosedGroups;
-  readonly #doubted: DoubtedLevels;
   readonly #downloads = new PartialMessages();
   #server: Peer | undefined;
-  /** What the server has said of selected groups under the present credentials. */
-  readonly #answers = new Map<string, Level | "unavailable">();
+  readonly answers: ServerAnswers = new ServerAnswers();
   /** Empty copies whose level stays `none` until the state is here: a write could not replace or remove what it has not seen. */
   readonly #refilling = new Set<string>();
   /** How many callers wait for an answer about each group. */
@@ -131,7 +130,11 @@ export class ServerLink implements CoreRole {
       () => this.messageBytesMax,
       (group) => this.writes.epochs.owes(group),
     );
-    const core = (this.#core = { ...environment.core, notes: this.provisional.notes });
+    const core = (this.#core = {
+      ...environment.core,
+      notes: this.provisional.notes,
+      sequence: this.provisional.sequence,
+    });
     this.#environment = environment;
     this.#client = client;
     this.extras = extras;
@@ -151,17 +154,14 @@ export class ServerLink implements CoreRole {
       outbox: this.outbox,
       clock: this.clock,
       retention: this.retention,
-      isUnserved: (key) => this.#answers.get(key) === "unavailable",
-      answering: (key) =>
-        this.credentials.isAccepted && !this.writes.authors.expectsLogin && this.#isAnswered(key)
-          ? this.#server
-          : undefined,
+      answers: this.answers,
+      isLoggedIn: () => this.#isLoggedIn,
+      answering: (key) => (this.#isLoggedIn && this.#isAnswered(key) ? this.#server : undefined),
     });
-    this.#doubted = new DoubtedLevels(this.writes.doubts);
     this.#greeting = new Greeting(core);
     this.#closed = new ClosedGroups(core, {
       outbox: this.outbox,
-      isReadable: (key) => (this.#answers.has(key) ? core.selection.replicates(key) : undefined),
+      isReadable: (key) => (this.answers.levels.has(key) ? core.selection.replicates(key) : undefined),
       remove: (group) => this.#remove(group),
     });
     environment.antiEntropy.sections = clientSections(core);
@@ -171,19 +171,23 @@ export class ServerLink implements CoreRole {
         if (prefix !== "t") core.selection.add(`${prefix}!`);
       },
       excludes: (key) =>
-        (environment.levels.get(key) === "none" && !this.#isRefilling(key)) || this.#answers.get(key) === "unavailable",
+        (environment.levels.get(key) === "none" && !this.#isRefilling(key)) ||
+        this.answers.levels.get(key) === "unavailable",
       withholds: (group) => this.writes.hidesEpoch(group) || (!group.handles && this.#closed.asked.has(group.key)),
       equal: (group) => this.writes.onEqual(group),
       confirmed: (group, run) => this.writes.confirmed(group, run),
       keeps: (key) => this.#keeps(key),
       released: (key) => {
-        this.#answers.delete(key);
-        this.#doubted.release(key);
+        this.answers.delete(key);
         if (!core.groups.has(key)) environment.levels.set(key, undefined);
       },
     });
     for (const [key, { level }] of environment.levels.entries)
       if (level === "none" && this.#hasRoom()) core.selection.add(key);
+  }
+
+  get #isLoggedIn(): boolean {
+    return this.credentials.isAccepted && !this.writes.authors.expectsLogin;
   }
 
   /** The largest message that the server accepts, as far as that is known. */
@@ -205,12 +209,17 @@ export class ServerLink implements CoreRole {
     if (group.phase === "deleted" && this.#core.groups.has(group.key)) {
       this.writes.epochs.deleted(group.key);
       this.writes.authors.wrote(group.key);
+      this.writes.sender.add(group);
     }
     if (group.phase !== "active") return;
     // Its deletion is an earlier process's, whose user may not be the next one.
     if (!group.isCompared && !group.isEmpty && group.engine?.issued === undefined && mayBeRecreated(group))
       this.writes.epochs.deleted(group.key);
     this.writes.authors.loaded(group);
+    const { sequence } = this.provisional;
+    const isCreated = group.isEmpty && group.handles > 0 && this.writes.epochs.owes(group);
+    if (isCreated && sequence.placeOfEpoch(group.key, group.epoch) === undefined) sequence.entered(group, group.epoch);
+    if (this.writes.owes(group)) this.writes.sender.add(group);
   }
 
   deleting(group: Group): void {
@@ -223,11 +232,13 @@ export class ServerLink implements CoreRole {
 
   wrote(group: Group, run: Run, isNew: boolean): void {
     if (isNew) this.writes.authors.wrote(run);
+    this.writes.sender.add(group);
     this.writes.uploads.wrote(group, run, isNew);
   }
 
   committing(commit: Omit<Commit, "ticket">): void {
     this.retention.runs.committing(commit);
+    this.provisional.sequence.store(commit.changes.notes);
     for (const [group, { repeated }] of commit.parts) {
       const [run] = repeated;
       if (run?.follows !== undefined && this.writes.uploads.bundles.noteOf(group, run)?.follows !== run.follows)
@@ -310,7 +321,7 @@ export class ServerLink implements CoreRole {
 
   /** Undefined until the server has answered on this link. */
   answerTo(key: string): Level | "unavailable" | undefined {
-    return this.#isRefilling(key) ? undefined : this.#answers.get(key);
+    return this.#isRefilling(key) ? undefined : this.answers.levels.get(key);
   }
 
   #isRefilling(key: string): boolean {
@@ -321,6 +332,7 @@ export class ServerLink implements CoreRole {
   hold(key: string): () => void {
     const { selection, groups } = this.#core;
     this.#held.set(key, (this.#held.get(key) ?? 0) + 1);
+    if (!selection.selections.has(key)) this.answers.selected(key);
     const group = selection.add(key) ? groups.get(key) : undefined;
     if (group !== undefined) this.#environment.antiEntropy.catchUp(group);
     return () => {
@@ -363,8 +375,8 @@ export class ServerLink implements CoreRole {
     this.writes.epochs.linkUp(server, this.retention.runs.groups.keys(), this.#environment.levels);
     server.fragmentBytes = FRAGMENT_BYTES;
     this.#heard = 0;
-    this.#answers.clear();
-    this.#doubted.restart();
+    this.answers.restart(this.#core.selection.selections.groups);
+    this.writes.sender.linkUp();
     this.#greeting.linkUp(server);
     this.credentials.linkUp(server, this.writes.authors.hasUnknownClaim);
     this.#downloads.linkUp(server, this.#core.now());
@@ -390,7 +402,7 @@ export class ServerLink implements CoreRole {
       this.#downloads.linkDown(this.#server);
     }
     this.#server = undefined;
-    this.#answers.clear();
+    this.answers.restart([]);
     this.credentials.linkDown();
     this.#environment.endProbes();
   }
@@ -472,7 +484,7 @@ export class ServerLink implements CoreRole {
       if (group === undefined) return false;
       if (this.#isAnswered(group.key)) return this.writes.onAnswer(server, group, message);
       // It may have copies of unconfirmed writes. The group is requested again when its level counts.
-      if (this.#doubted.has(group.key)) return true;
+      if (this.answers.isPostponed(group.key) && (group.hasJournalTail || this.writes.owes(group))) return true;
       // Below a prefix a group has no level of its own, which the retries need.
       const isLacking = message.group.epoch <= group.epoch && !message.vector.includes(group.vector);
       if (isLacking && this.#core.selection.replicates(group.key)) this.writes.onLack(server, group, message);
@@ -490,7 +502,7 @@ export class ServerLink implements CoreRole {
   }
 
   #isAnswered(key: string): boolean {
-    return (this.#answers.get(key) ?? "unavailable") !== "unavailable";
+    return (this.answers.levels.get(key) ?? "unavailable") !== "unavailable";
   }
 
   #onLogin(server: Peer, reply: CredentialReply): void {
@@ -515,7 +527,6 @@ export class ServerLink implements CoreRole {
       this.#environment.endProbes();
       if (this.credentials.isRejected) this.credentials.tellLender();
     } else if (!wasAccepted) {
-      this.writes.order.loggedIn(this.#core.wallNow() + this.clockOffsetMs);
       this.#compareAt = this.#repeatAt = Number.POSITIVE_INFINITY;
       this.#reselect = undefined;
       this.#fallBehind();
@@ -568,8 +579,7 @@ export class ServerLink implements CoreRole {
   }
 
   #forgetAnswers(server: Peer): void {
-    for (const key of [...this.#answers.keys(), ...this.#doubted.restart()]) server.unanswered.add(key);
-    this.#answers.clear();
+    for (const key of this.answers.restart(this.#core.selection.selections.groups)) server.unanswered.add(key);
   }
 
   #onHeartbeat(server: Peer, { now, hash }: Heartbeat): void {
@@ -593,22 +603,22 @@ export class ServerLink implements CoreRole {
     this.#check = undefined;
   }
 
-  #onLevels(server: Peer, { levels }: Levels): void {
+  #onLevels(server: Peer, { levels, unconditional }: Levels): void {
     if (levels.length === 0) return this.#greet(server);
     for (const [index, selection] of this.#greeting.listed.entries()) {
       const level = levels[index];
-      if (level !== undefined) this.#onAccess(server, { selection, level });
+      if (level !== undefined) this.#onAccess(server, { selection, level, isUnconditional: unconditional?.[index] });
     }
   }
 
-  #onAccess(server: Peer, { selection: key, level }: Omit<Access, "kind">): void {
+  #onAccess(server: Peer, { selection: key, level, isUnconditional }: Omit<Access, "kind">): void {
     const { selection, groups } = this.#core;
     if (level === "refused") {
       const group = this.#isAnswered(key) ? groups.get(key) : undefined;
       return group && this.writes.onRefused(server, group);
     }
     this.writes.uploads.bundles.onAccess(key, level);
-    if (level === "unselected") this.#doubted.forgotten(key);
+    if (level === "unselected") this.answers.deselected(key);
     const isSingle = selection.selections.groups.has(key) || !isPrefix(key);
     // No rule covers this group below a prefix, so it needs a decision.
     if (level === "unselected" && isSingle && selection.selections.covers(key) && selection.add(key))
@@ -619,31 +629,32 @@ export class ServerLink implements CoreRole {
     if (level === "unselected") return;
     if (level === "unavailable" || level === "full") return this.#onUnavailable(key, isSingle);
     if (!isSingle) return this.#fallBehind();
-    const accept = (): void => this.#onLevel(server, key, level, wasAsked);
-    // A permission may follow from an earlier write that is still on its way. A later change of the level is a revocation.
-    const refused = (level === "none" || level === "read") && !this.#isAnswered(key) ? groups.get(key) : undefined;
-    if (refused === undefined) return accept();
-    const decide = (): void => {
-      if (!this.writes.expectsToSend(refused) || !this.#doubted.hold(refused, accept)) accept();
+    const refuses = (): boolean => !allows(level, this.#neededLevel(key, isUnconditional));
+    const accept = (): void => {
+      this.#onLevel(server, key, level, wasAsked, isUnconditional);
+      this.#environment.wake();
     };
-    const mayOwe = refused.hasJournalTail && refused.isLoading && refused.failure === undefined;
-    if (!mayOwe || this.#environment.levels.get(key) === level) return decide();
-    // If the journal cannot be read, the selection is repeated.
-    server.unanswered.add(key);
-    const isCurrent = this.#doubted.defer(refused);
-    this.#core.load(refused, () => {
-      if (isCurrent() && this.#server === server && server.unanswered.delete(key)) decide();
-    });
+    if (!refuses() || (this.answers.isCurrent(key) && this.writes.sender.isAlone(key))) return accept();
+    this.answers.postpone(key, this.#core.sequence.end(), { refuses, accept });
+    if (level === "none") this.#environment.endProbes(key);
+  }
+
+  /** The level that an earlier write to another group may have to grant; see `ServerAnswers`. */
+  #neededLevel(key: string, isUnconditional: boolean | undefined): Level {
+    const [group, known] = [this.#core.groups.get(key), this.#environment.levels.get(key)];
+    const isOpening = !this.#isAnswered(key) && (known === undefined || (known === "none" && this.#held.has(key)));
+    return (group && this.writes.neededLevel(group)) ?? (isOpening && !isUnconditional ? "write" : "none");
   }
 
   /** The server has decided about one selected group. `wasAsked`: this answers a selection, and is no later change. */
-  #onLevel(server: Peer, key: string, level: Level, wasAsked: boolean): void {
+  #onLevel(server: Peer, key: string, level: Level, wasAsked: boolean, isUnconditional?: boolean): void {
     const { levels, antiEntropy } = this.#environment;
     const group = this.#core.groups.get(key);
-    const isNew = this.#answers.get(key) !== level;
+    const isNew = this.answers.levels.get(key) !== level;
     const wasExcluded = !this.#core.selection.replicates(key);
-    this.#answers.set(key, level);
-    this.#doubted.release(key);
+    // The server has dropped requests and pushed nothing meanwhile.
+    if (this.answers.isPostponed(key) && level !== "none") this.#fallBehind();
+    this.answers.set(key, level, isUnconditional);
     if (level !== "none" && group !== undefined && this.#mustRefill(group)) {
       this.#refilling.add(key);
       if (isNew) antiEntropy.ask(server, group);
@@ -683,9 +694,8 @@ export class ServerLink implements CoreRole {
   }
 
   #onUnavailable(key: string, isSingle: boolean): void {
-    if (this.#answers.get(key) === "unavailable") return;
-    this.#answers.set(key, "unavailable");
-    this.#doubted.release(key);
+    if (this.answers.levels.get(key) === "unavailable") return;
+    this.answers.set(key, "unavailable");
     if (key !== "t") this.#client.unserved?.(domainOf(decodeGroupKey(isSingle ? key : `${key}!`)));
     this.#environment.endProbes(key);
     const what = isSingle ? `group ${formatGroupId(decodeGroupKey(key))}` : "a pinned id";
@@ -728,11 +738,11 @@ export class ServerLink implements CoreRole {
   flush(): void {
     const server = this.#server;
     if (server !== undefined && this.credentials.isAccepted) server.queue.awaitsLogin = false;
-    if (server !== undefined) this.writes.uploads.flush(server);
+    if (server !== undefined) this.writes.sender.flush(server);
+    this.writes.uploads.markUnsent();
     this.outbox.flush();
     if (server === undefined) return;
     if (server.isLeased) this.#environment.presence.renew(server);
-    if (this.credentials.status === "accepted" && this.writes.doubts.review(server)) this.#environment.wake();
     for (const key of this.#refilling) {
       const group = this.#core.groups.get(key);
       if (group?.phase !== "active" || group.isCompared) this.#endRefill(server, key);
@@ -749,7 +759,7 @@ export class ServerLink implements CoreRole {
   }
 
   #endRefill(server: Peer, key: string): void {
-    const [level, group] = [this.#answers.get(key), this.#core.groups.get(key)];
+    const [level, group] = [this.answers.levels.get(key), this.#core.groups.get(key)];
     if (level === undefined || level === "unavailable" || !this.#refilling.delete(key)) return;
     this.#environment.levels.set(key, level);
     if (group !== undefined && this.writes.isUnsettled(group)) this.writes.advance(server, group);
@@ -778,8 +788,7 @@ export class ServerLink implements CoreRole {
     const server = this.#server;
     if (server === undefined || this.credentials.status !== "accepted") return;
     this.#closed.tick(server);
-    this.#doubted.tick(server);
-    for (const [key, answer] of this.#answers) if (answer === "unavailable") server.unanswered.add(key);
+    this.answers.tick(server);
     if (server.unanswered.size === 0) this.#reselect = undefined;
     else if ((this.#reselect ??= new Backoff(heartbeatMs, now)).take(now)) this.#core.selection.tick();
     if (!server.isReceiving(now)) this.writes.retry(server, now, (key) => this.#isAnswered(key));
@@ -796,7 +805,8 @@ export class ServerLink implements CoreRole {
       // The clock may have been years ahead at the revocation.
       const keptMs = Math.abs(this.#core.wallNow() - (levels.entries.get(key)?.since ?? 0));
       // Retained runs would go with the copy. They expire by the server's clock, so no jump of this one loses them.
-      const isOver = this.#answers.get(key) === "none" && keptMs >= KEPT_MS && !this.retention.runs.groups.has(key);
+      const isOver =
+        this.answers.levels.get(key) === "none" && keptMs >= KEPT_MS && !this.retention.runs.groups.has(key);
       if (isOver) this.#remove(groups.get(key));
       if (!this.#keeps(key)) selection.unselect(key, groups.get(key));
     }

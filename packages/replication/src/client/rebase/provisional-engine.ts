@@ -10,9 +10,11 @@ import type { RebaseRequest } from "./rebase-request.ts";
 import { Rebase } from "./rebase.ts";
 import { UnconfirmedRuns, earliest } from "./unconfirmed-runs.ts";
 import type { WriteNote } from "./write-note.ts";
+import type { WriteSequence } from "./write-sequence.ts";
 
 /** What such an engine is given beside the `EngineEnvironment`. */
 export interface ProvisionalEnvironment {
+  readonly sequence?: WriteSequence;
   /** The largest message in which an own event can leave this node; infinite in the tab of a member. */
   sentBytesMax(): number;
   /** Adds to the note of an own event. */
@@ -36,6 +38,8 @@ export class ProvisionalEngine extends GroupEngine {
   #held: VersionVector | undefined;
   /** The time of the latest state or recorded run. The clock also advances without an event. */
   #latest: HybridTime = 0;
+  /** The place of the direct edits that are in no event yet. Other groups may be written before the tick ends. */
+  #editedAt: number | undefined;
 
   constructor(provisional: ProvisionalEnvironment, ...engine: EngineArguments) {
     super(...engine);
@@ -75,6 +79,17 @@ export class ProvisionalEngine extends GroupEngine {
   protected override passEnd(vector: VersionVector): void {
     if (this.keepsOwnRuns) this.recent.reset(this.vector);
     super.passEnd(vector);
+  }
+
+  // The order of writes
+
+  protected override editedDirectly(): void {
+    this.#editedAt ??= this.#provisional.sequence?.placeFor(this.key);
+  }
+
+  protected override madeEvents(count: number): void {
+    const { actor, seq } = this.issued as Dot;
+    if (this.isJudged) this.#provisional.sequence?.wrote(this, { actor, seq: seq - count + 1 }, this.#editedAt);
   }
 
   // The size of an event
@@ -138,10 +153,10 @@ export class ProvisionalEngine extends GroupEngine {
   }
 
   override settleType(): boolean {
-    const held = this.#held;
-    if (held === undefined || !this.#isHolding) return super.settleType();
+    const held = this.#held !== undefined && this.#isHolding ? this.#held : undefined;
     const fits = super.settleType();
-    if (!this.#isHolding) this.#provisional.resent(this.key, held);
+    this.#editedAt = undefined;
+    if (held !== undefined && !this.#isHolding) this.#provisional.resent(this.key, held);
     return fits;
   }
 

@@ -19,6 +19,7 @@ import type { Rebase } from "./rebase.ts";
 import { SetAsideStates } from "./set-aside-states.ts";
 import { type SetAsideWrite, setAsideWrite } from "./set-aside-writes.ts";
 import { WriteNotes } from "./write-notes.ts";
+import { WriteSequence } from "./write-sequence.ts";
 
 /** What takes the place of a group's state. */
 export interface Replacement {
@@ -39,6 +40,7 @@ export interface Replacement {
 
 export class ProvisionalWrites implements Provisional {
   readonly notes: WriteNotes;
+  readonly sequence: WriteSequence = new WriteSequence();
   readonly setAside: SetAsideStates;
   readonly #environment: RoleEnvironment;
   readonly #owesDeletion: (group: Group) => boolean;
@@ -62,6 +64,7 @@ export class ProvisionalWrites implements Provisional {
     }, environment.writeNow);
     this.setAside = new SetAsideStates(owner.pipeline, () => owner.role.unacknowledgedMax === Infinity);
     this.#ofEngines = {
+      sequence: this.sequence,
       sentBytesMax,
       noted: (key, event, note) => {
         const group = core.groups.get(key);
@@ -81,6 +84,7 @@ export class ProvisionalWrites implements Provisional {
   }
 
   deleting(group: Group): void {
+    this.sequence.entered(group, group.epoch + 1);
     endParts(this.notes, group, this.#owesDeletion(group));
   }
 

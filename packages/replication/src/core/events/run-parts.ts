@@ -59,6 +59,18 @@ export function divideRun(run: Run, bytesMax: number): Run[] {
   return collector.take();
 }
 
+/** Divides a run wherever two consecutive events have different labels. */
+export function splitRun(run: Run, labelOf: (event: RunEvent) => unknown): Run[] {
+  const events = run.count > 1 ? [...eventsOf(run)] : [];
+  const labels = events.map(labelOf);
+  if (labels.every((label) => label === labels[0])) return [run];
+  const collector = new RunCollector(Number.POSITIVE_INFINITY);
+  return events.flatMap((event, index) => {
+    collector.add(event);
+    return event.seq < run.lastSeq && labels[index] === labels[index + 1] ? [] : collector.take();
+  });
+}
+
 /** The events of a run up to `lastSeq` as a run of their own; undefined if there are none. */
 export function prefixOf(run: Run, lastSeq: number): Run | undefined {
   if (lastSeq >= run.lastSeq) return run;

@@ -191,7 +191,11 @@ export class GroupEngine extends GroupState {
     const notice = (code: string, message: string): void => {
       if (!this.#isClosed) this.#environment.notice(code, `${formatGroupId(this.id)}: ${message}`, { group: this.id });
     };
-    this.#stopWatching = this.type.watch(this.state, () => this.#changed("local"), failed, {
+    const changed = (): void => {
+      this.editedDirectly?.();
+      this.#changed("local");
+    };
+    this.#stopWatching = this.type.watch(this.state, changed, failed, {
       edited: () => {
         if (this.isWatchedClosely && !this.isMutating) this.#environment.tellWritten?.(this.key);
       },
@@ -200,6 +204,12 @@ export class GroupEngine extends GroupState {
       isReadOnly: () => this.#environment.isReadOnly(this.key),
     });
   }
+
+  /** A document has a change of which {@link settleType} will make an event. */
+  protected editedDirectly?(): void;
+
+  /** So many own events were made, up to {@link issued}. */
+  protected madeEvents?(count: number): void;
 
   /** Makes an event of changes that did not come through a mutator; see `CrdtType.settle`. False if it is too large. */
   settleType(): boolean {
@@ -450,6 +460,7 @@ export class GroupEngine extends GroupState {
     if (own.count === before) this.#changes.rolledBack();
     if (own.count === 0) return this.#seal();
     if (own.count === before) return;
+    this.madeEvents?.(own.count - before);
     this.#changed("local");
     if (!this.incarnation.isExhausted) return;
     this.#seal();

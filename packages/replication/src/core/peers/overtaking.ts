@@ -62,10 +62,10 @@ export class Overtaking {
     });
   }
 
-  #passes({ rank, names, message }: Queued & Subjects): boolean {
+  #passes({ rank, names, follows, message }: Queued & Subjects): boolean {
     if (rank === "login") return true;
     if (rank === "ordered" || rank === "barrier" || message.length > this.#messageBytesMax) return false;
-    if (names.some((name) => this.#waits(name))) return false;
+    if (names.some((name) => this.#waits(name)) || (follows !== undefined && this.#waits(follows))) return false;
     if (rank === "control") return true;
     return !this.#waits(BARRIER) && (rank !== "response" || this.#takes(RESPONSES, message.length));
   }

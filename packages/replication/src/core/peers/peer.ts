@@ -289,19 +289,19 @@ export class Peer {
    * Hands the queue to the transport, unless that is blocked. Returns the groups of which messages were dropped and for
    * which there is room again.
    */
-  flush(send: Send): string[] {
-    if (!this.queue.isEmpty) this.#send(send);
+  flush(send: Send, now?: () => number): string[] {
+    if (!this.queue.isEmpty) this.#send(send, this.isClientLink ? undefined : now);
     return this.isBlocked ? [] : this.#takeDropped();
   }
 
-  #send(send: Send): void {
+  #send(send: Send, now: (() => number) | undefined): void {
     const { queue, counts, link } = this;
     const sendFrame = (frame: Uint8Array): boolean => {
       counts.bytesOut += frame.length;
       return send(link, frame);
     };
     const wasBlocked = this.isBlocked;
-    queue.flush(sendFrame, (queued, subjects) => this.#passed(queued, subjects));
+    queue.flush(sendFrame, (queued, subjects) => this.#passed(queued, subjects), now);
     if (wasBlocked || this.#isSending || this.#sendingEnd === queue.end) return;
     const nextMax = this.hasRoom ? FIRST_ANSWERS_BYTES : 2 * this.#answersBytesMax;
     this.#answersBytesMax = Math.min(nextMax, ANSWERS_PART * this.#queueBytesMax);

@@ -1,5 +1,5 @@
 // Which messages pass a large one on a link that takes one frame at a time.
-import { VersionVector } from "@coppice/crdt";
+import { VersionVector, parseActor } from "@coppice/crdt";
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../limits.ts";
 import { NO_POINT } from "../sync/member-reads.ts";
@@ -18,11 +18,12 @@ const write = (key: string, bytes = 10): Events => ({
   run: new Uint8Array(bytes),
 });
 const photo = write("photo", 500_000);
+const after = { key: "photo", actor: parseActor("1".repeat(32)), seq: 1 };
 const deletion: Message = { kind: "vector", group: ref("deleted", 2), intent: "tell", vector: new VersionVector() };
 const heartbeat: Message = { kind: "heartbeat", now: 1, hash: 0, hears: undefined };
 const bundle = (...keys: string[]): Message => ({ kind: "bundle", parts: keys.map((key) => write(key)) });
 
-function narrowLink(limits = DEFAULT_LIMITS) {
+function narrowLink(limits = DEFAULT_LIMITS, now?: () => number) {
   const peer = new Peer({ peer: "a", incarnation: "", addresses: [] }, limits);
   peer.agree(new Set(["resume"]));
   const reassembly = new Reassembly(2 ** 24);
@@ -37,7 +38,7 @@ function narrowLink(limits = DEFAULT_LIMITS) {
     peer.flush((_, frame) => {
       unpackFrame(frame).forEach(receive);
       return false;
-    });
+    }, now);
   };
   const carry = (frames = 200) => {
     for (let n = 0; n < frames; n++) {
@@ -49,6 +50,18 @@ function narrowLink(limits = DEFAULT_LIMITS) {
   return { peer, tick, carry };
 }
 
+test.for([
+  [499, "photo a"],
+  [500, "a photo"],
+] as const)("between members, a write that has waited for %i ms arrives as in: %s", ([waitedMs, order]) => {
+  let now = 0;
+  const { tick, carry } = narrowLink(DEFAULT_LIMITS, () => now);
+  tick(photo);
+  tick(write("a"));
+  now = waitedMs;
+  expect(carry()).toBe(order);
+});
+
 test.for<[string, Message[][], string]>([
   ["another group's write passes", [[photo], [write("a")]], "a photo"],
   ["a control message passes, also in the same tick", [[photo, heartbeat]], "heartbeat photo"],
@@ -57,6 +70,12 @@ test.for<[string, Message[][], string]>([
   ["a transaction stays whole", [[photo], [write("a"), write("photo")], [write("b")]], "b photo a photo"],
   ["a bundle holds back all its groups", [[photo], [bundle("a", "photo")], [write("a")]], "photo bundle a"],
   ["a bundle of other groups passes", [[photo], [bundle("a", "b")]], "bundle photo"],
+  ["a write stays behind the one that it names", [[photo], [{ ...write("a"), after }]], "photo a"],
+  [
+    "a large write does not hold back the group that it names",
+    [[{ ...photo, after: { ...after, key: "a" } }], [write("a")]],
+    "a photo",
+  ],
   ["a deletion keeps its place", [[photo], [deletion], [write("a"), heartbeat]], "heartbeat photo deleted a"],
   ["fences stay", [[photo], [SERVER_HELLO, { ...NO_POINT, key: "fence" }], [write("a")]], "a photo hello point"],
   ["a question about the large group stays", [[photo], [{ ...NO_POINT, key: "photo", id: 1 }]], "photo point"],

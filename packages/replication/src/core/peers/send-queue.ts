@@ -7,7 +7,11 @@ import {
   packFrames,
   packShared,
 } from "../wire/frames.ts";
+import { subjectsOf } from "../wire/subjects.ts";
 import { Overtaking, PASSING_BYTES_MAX, type Queued } from "./overtaking.ts";
+
+/** A job should not arrive before its file on a line that carries the file within this time. */
+const PASSING_DELAY_MS = 500;
 
 /** Hands a frame to the transport; false when that wants no more. */
 export type Send = (frame: Uint8Array) => boolean;
@@ -17,6 +21,8 @@ interface Tick {
   /** The position behind its last message. */
   readonly end: number;
   readonly hasLostWrite: boolean;
+  /** From when its writes may pass. */
+  readonly passesAt: number;
 }
 
 /**
@@ -101,8 +107,11 @@ export class SendQueue {
     this.awaitsLogin = this.hasLostWrite = false;
   }
 
-  /** Ends a tick, and sends what the transport takes. `passed` is called for each message that leaves ahead of its turn. */
-  flush(send: Send, passed: (queued: Queued, subjects: readonly string[]) => void): void {
+  /**
+   * Ends a tick, and sends what the transport takes. `passed` is called for each message that leaves ahead of its turn. With `now`, a
+   * write does that only after {@link PASSING_DELAY_MS}.
+   */
+  flush(send: Send, passed: (queued: Queued, subjects: readonly string[]) => void, now?: () => number): void {
     if (this.#backlog === undefined && !this.isBlocked && this.bytes <= this.fragmentBytes) {
       const messages = this.#messages as Uint8Array[];
       this.clear();
@@ -111,12 +120,14 @@ export class SendQueue {
     }
     const hasWaited = this.#backlog !== undefined;
     const backlog = (this.#backlog ??= new Backlog(this.#passingBytesMax));
-    if (this.#tickBytes > 0) backlog.ticks.push({ end: this.end, hasLostWrite: this.hasLostWrite });
+    const time = now?.() ?? Infinity;
+    if (this.#tickBytes > 0)
+      backlog.ticks.push({ end: this.end, hasLostWrite: this.hasLostWrite, passesAt: time + PASSING_DELAY_MS });
     [this.#tickBytes, this.hasLostWrite] = [0, false];
     if (this.isBlocked) return;
     this.#newBytes = 0;
     const isLong = this.bytes > this.fragmentBytes && this.overtakes;
-    if (this.awaitsLogin || (hasWaited && isLong && !backlog.isDue)) this.#overtake(backlog, passed);
+    if (this.awaitsLogin || (hasWaited && isLong && !backlog.isDue)) this.#overtake(backlog, time, passed);
     while (!this.isBlocked) {
       const ahead = backlog.frames.shift();
       const frame = ahead ?? (this.awaitsLogin ? undefined : this.#nextFrame());
@@ -135,14 +146,17 @@ export class SendQueue {
   readonly #nextId = (): number => this.#fragmentIds++;
 
   /** Judges the ticks in their order, until about a fragment's worth of messages passes. */
-  #overtake(backlog: Backlog, passed: (queued: Queued, subjects: readonly string[]) => void): void {
+  #overtake(backlog: Backlog, time: number, passed: (queued: Queued, subjects: readonly string[]) => void): void {
     const passing: Uint8Array[] = [];
     const bytesBefore = this.bytes;
     backlog.overtaking.beginTurn(this.head);
     while (bytesBefore - this.bytes < 2 * PASSING_BYTES_MAX) {
-      const tick = backlog.ticks.shift();
+      const tick = backlog.ticks[0];
       if (tick === undefined) break;
-      for (const queued of backlog.overtaking.choose(this.#between(backlog.judged, tick.end), tick.hasLostWrite)) {
+      const messages = this.#between(backlog.judged, tick.end);
+      if (time < tick.passesAt && messages.some(({ message }) => this.#isSmallWrite(message))) break;
+      backlog.ticks.shift();
+      for (const queued of backlog.overtaking.choose(messages, tick.hasLostWrite)) {
         if (queued.rank === "login" && queued.position > this.head) this.awaitsLogin = true;
         this.#remove(queued.position);
         passing.push(queued.message);
@@ -151,6 +165,10 @@ export class SendQueue {
       backlog.judged = tick.end;
     }
     backlog.frames.push(...packFrames(passing, this.#nextId));
+  }
+
+  #isSmallWrite(message: Uint8Array): boolean {
+    return message.length <= this.#passingBytesMax && subjectsOf(message).rank === "write";
   }
 
   #between(from: number, to: number): Queued[] {

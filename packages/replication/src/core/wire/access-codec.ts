@@ -16,6 +16,9 @@ import {
   type Refusal,
 } from "./messages.ts";
 
+/** Added to the byte of a level. */
+const UNCONDITIONAL = 16;
+
 /** The messages that only a member writes. */
 export type ServerMessage =
   | CredentialReply
@@ -24,13 +27,16 @@ export type ServerMessage =
 export function writeServerMessage(writer: Writer, message: Exclude<ServerMessage, { kind: "users" }>): void {
   if (message.kind === "levels") {
     writer.uint(message.levels.length);
-    for (const level of message.levels) writer.byte(level === undefined ? 0 : 1 + LEVELS.indexOf(level));
+    for (const [index, level] of message.levels.entries())
+      writer.byte(
+        (level === undefined ? 0 : 1 + LEVELS.indexOf(level)) + (message.unconditional?.[index] ? UNCONDITIONAL : 0),
+      );
     return;
   }
   if (message.kind === "refusal") return writeRefusal(writer, message);
   if (message.kind === "credential") return writeReply(writer, message);
   if (message.kind === "access") {
-    writer.byte(ACCESS_ANSWERS.indexOf(message.level));
+    writer.byte(ACCESS_ANSWERS.indexOf(message.level) + (message.isUnconditional ? UNCONDITIONAL : 0));
     return writer.string(message.selection);
   }
   writer.string(message.origin);
@@ -107,8 +113,9 @@ export function readAccess(
   kind: Exclude<AccessMessage["kind"], "select" | "selections" | "recheck">,
 ): AccessMessage | undefined {
   if (kind === "levels") {
-    const levels = Array.from({ length: reader.count() }, () => LEVELS[reader.uintMax(LEVELS.length, "a level") - 1]);
-    return { kind, levels };
+    const read = Array.from({ length: reader.count() }, () => readLevel(reader, kind, LEVELS.length));
+    const [levels, unconditional] = [read.map(([index]) => LEVELS[index - 1]), read.map(([, is]) => is)];
+    return { kind, levels, ...(unconditional.includes(true) && { unconditional }) };
   }
   if (kind === "refusal") return readRefusal(reader);
   if (kind === "resume") return { kind, id: reader.uint(), fragments: reader.uint() };
@@ -118,8 +125,16 @@ export function readAccess(
   }
   // A client has no use for credentials.
   if (kind === "credential") return readChoice(reader, kind, 1) === 1 ? readReply(reader) : undefined;
-  const level = ACCESS_ANSWERS[readChoice(reader, kind, ACCESS_ANSWERS.length - 1)] as Access["level"];
-  return { kind, level, selection: readName(reader) };
+  const [index, isUnconditional] = readLevel(reader, kind, ACCESS_ANSWERS.length - 1);
+  const level = ACCESS_ANSWERS[index] as Access["level"];
+  return { kind, level, selection: readName(reader), ...(isUnconditional && { isUnconditional }) };
+}
+
+function readLevel(reader: Reader, kind: string, max: number): [index: number, isUnconditional: boolean] {
+  const byte = reader.byte();
+  const index = byte & ~UNCONDITIONAL;
+  if (index > max) throw malformed(`${byte} in a message of kind ${kind}`);
+  return [index, index !== byte];
 }
 
 function readChoice(reader: Reader, kind: AccessMessage["kind"], max: number): number {

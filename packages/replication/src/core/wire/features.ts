@@ -31,6 +31,8 @@ export const FEATURES = [
   "standings",
   // Between a client and its server, presence is repeated rarely, and the server knows `delay`; see `peers/presence.ts`.
   "leases",
+  // A client's server knows `Events.after`, and the client knows `isUnconditional` in `access` and `levels`.
+  "order",
 ] as const;
 
 export type Feature = (typeof FEATURES)[number];

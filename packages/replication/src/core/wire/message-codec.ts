@@ -79,6 +79,7 @@ const INTENTS: readonly VectorIntent[] = ["ask", "answer", "tell"];
 const REPAIRED = 1;
 const WANTS_APPLIED = 2;
 const WANTS_DURABLE = 4;
+const HAS_AFTER = 8;
 const HASH_MAX = 2 ** 32 - 1;
 
 /** Bytes up to which the writer of one message serves for the next. */
@@ -161,9 +162,15 @@ export function writeBody(writer: Writer, message: CommonMessage): void {
 }
 
 function writeEvents(writer: Writer, message: Events): void {
-  writer.byte((message.repaired ? REPAIRED : 0) | wantsBits(message.wants));
+  const { after } = message;
+  writer.byte((message.repaired ? REPAIRED : 0) | wantsBits(message.wants) | (after ? HAS_AFTER : 0));
   writeGroup(writer, message.group);
   writer.bytes(message.run);
+  if (after) {
+    writer.string(after.key);
+    writer.actor(after.actor);
+    writer.uint(after.seq);
+  }
   writeVia(writer, message);
 }
 
@@ -360,7 +367,9 @@ export function readEvents(reader: Reader): Events {
   let wants: Events["wants"] = "nothing";
   if (flags & WANTS_APPLIED) wants = "applied";
   if (flags & WANTS_DURABLE) wants = "durable";
-  return { kind: "events", group, repaired: (flags & REPAIRED) !== 0, wants, run: reader.bytes() };
+  const events: Events = { kind: "events", group, repaired: (flags & REPAIRED) !== 0, wants, run: reader.bytes() };
+  if ((flags & HAS_AFTER) === 0) return events;
+  return { ...events, after: { key: reader.string(), actor: reader.actor(), seq: reader.uint() } };
 }
 
 function readSum(reader: Reader): DomainSum {

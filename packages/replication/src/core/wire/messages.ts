@@ -50,6 +50,7 @@
  *
  * Between members with the feature `sparse-relay`, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
  * With the feature `leases`, a client's `presence` and `broadcast` may end with an empty `via` and `byte delay` (`DELAYS`).
+ * With the feature `order`, flag 8 of a client's `events` adds `string key, actor, uint seq`, and a server adds 16 to an unconditional level.
  *
  * cell: four uint32, little-endian. group: string type, uint epoch, string key. hash: uint of 32 bits. digest: two uint32,
  * little-endian. What changes least from one group to the next stands first: see `frames.ts`.
@@ -132,6 +133,8 @@ export interface Events extends Relayed {
   /** Which acknowledgement the sender waits for. */
   readonly wants: "nothing" | "applied" | "durable";
   readonly run: Uint8Array;
+  /** The client's preceding write, if that is unconfirmed. The server judges this message only once it has that write. */
+  readonly after?: { readonly key: string; readonly actor: Actor; readonly seq: number } | undefined;
 }
 
 /** The parts of a client's transaction; see `ClientBundles`. */
@@ -379,6 +382,8 @@ export interface Access {
   readonly kind: "access";
   readonly level: AccessAnswer;
   readonly selection: string;
+  /** The level comes from a rule, and no check covers the group. So no write to another group changes a verdict about it. */
+  readonly isUnconditional?: boolean | undefined;
 }
 
 /** All selections of a client on a new link, and their sum, which the server compares once it knows all levels. */
@@ -394,6 +399,8 @@ export interface AllSelections {
 export interface Levels {
   readonly kind: "levels";
   readonly levels: readonly (Level | undefined)[];
+  /** For each level; see `Access.isUnconditional`. */
+  readonly unconditional?: readonly boolean[];
 }
 
 /** All credentials of a client, in place of those with another serial. */
@@ -432,8 +439,11 @@ export interface Users {
   readonly users: readonly string[];
 }
 
-/** `invalid`: the event can never count. `clock`: its time is too far ahead. `unavailable`: no event of the group counts now. */
-export const REFUSAL_CAUSES = ["invalid", "clock", "unavailable"] as const;
+/**
+ * `invalid`: the event can never count. `clock`: its time is too far ahead. `unavailable`: no event of the group counts now. `early`: the
+ * server lacks the write of `Events.after`, or its storage fails; no `refused` follows.
+ */
+export const REFUSAL_CAUSES = ["invalid", "clock", "unavailable", "early"] as const;
 
 /** An event of a client that the server has not accepted. The sequence number 0 stands for the deletion before the epoch. */
 export interface Refusal {

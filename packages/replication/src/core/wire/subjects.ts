@@ -17,6 +17,8 @@ export interface Subjects {
   readonly rank: Rank;
   /** Messages that share one of these keep their order. Most are the keys of groups. */
   readonly names: readonly string[];
+  /** It also stays behind the messages of this group, but does not hold them back; see `Events.after`. */
+  readonly follows?: string | undefined;
 }
 
 /** A client counts the messages about its rights, and compares that with the next heartbeat. No key has a space. */
@@ -26,14 +28,14 @@ export function subjectsOf(message: Uint8Array): Subjects {
   const reader = new Reader(message, 1);
   switch (kindOf(message)) {
     case "events": {
-      const { group, repaired } = readEvents(reader);
-      return { rank: repaired ? "response" : "write", names: [group.key] };
+      const { group, repaired, after } = readEvents(reader);
+      return { rank: repaired ? "response" : "write", names: [group.key], follows: after?.key };
     }
     case "bundle": {
       const parts = readMany(reader, 1, readEvents);
       const deletions = reader.left > 0 ? readMany(reader, 1, readVector) : [];
       const names = [...parts, ...deletions].map(({ group }) => group.key);
-      return { rank: deletions.length > 0 ? "barrier" : "write", names };
+      return { rank: deletions.length > 0 ? "barrier" : "write", names, follows: parts[0]?.after?.key };
     }
     case "state":
       return { rank: "response", names: [readGroup(reader).key] };

@@ -1,7 +1,7 @@
 // Finds what must travel with a part of a transaction. See "Transactions" in `docs/reference/client-protocol.md`.
 import type { Dot, VersionVector } from "@coppice/crdt";
 import type { Group } from "../../../core/directory/group.ts";
-import { RunCollector, eventsOf } from "../../../core/events/run-parts.ts";
+import { splitRun } from "../../../core/events/run-parts.ts";
 import type { Run } from "../../../core/events/run.ts";
 import { spansRestore } from "../../../core/group/restored-epoch.ts";
 import { hasNumber, holdsNumber } from "../../common/write-ids.ts";
@@ -36,7 +36,7 @@ export interface BundlesEnvironment {
   readonly heartbeatMs: number;
   readonly syncIntervalMs: number;
   /**
-   * What must be sent of a group for the server to have one of its runs: only that run if it was sent before, and otherwise the
+   * What must be sent of a group for the server to have one of its runs: from the first part on if it was sent, and otherwise the
    * waiting runs up to it, or as many as the window has. Undefined if the group is not waiting at a part.
    */
   through(group: Group, run: Run): readonly Run[] | undefined;
@@ -127,14 +127,6 @@ export class Bundles {
     );
   }
 
-  /** The keys of the groups that have parts which must travel with a group's oldest run. */
-  partnersOf(group: Group): string[] {
-    const [run] = group.engine?.ownRuns() ?? [];
-    const [parts, seen] = [run === undefined ? [] : [...this.#partsOf(group, run)], new Set()];
-    for (const part of parts) parts.push(...this.#tiedTo(part, new Set(), seen));
-    return parts.map(([key]) => key).filter((key) => key !== group.key);
-  }
-
   /** Whether a run may have to travel with all moves out of a deleted group. */
   isTied(group: Group, run: Run): boolean {
     const { notes } = this.#core;
@@ -163,16 +155,7 @@ export class Bundles {
       const note = notes.of(group, { actor: run.actor, seq });
       return (note?.parts ?? note?.omit) !== undefined;
     };
-    let seq = run.count > 1 && notes.in(group).size > 0 ? run.lastSeq : 0;
-    while (seq >= run.firstSeq && !isAlone(seq)) seq--;
-    if (seq < run.firstSeq) return [run];
-    const collector = new RunCollector(Number.POSITIVE_INFINITY);
-    const runs: Run[] = [];
-    for (const event of eventsOf(run)) {
-      if (isAlone(event.seq) || isAlone(event.seq - 1)) runs.push(...collector.take());
-      collector.add(event);
-    }
-    return [...runs, ...collector.take()];
+    return notes.in(group).size === 0 ? [run] : splitRun(run, ({ seq }) => isAlone(seq) && seq);
   }
 
   /**

@@ -20,8 +20,6 @@ export interface GroupWrites {
   obstacle?: string;
   /** Kept from a rebase until its runs are confirmed. */
   base?: KnownBase | undefined;
-  /** How many rebases of this backlog have kept refused writes; see `Doubts`. */
-  postponed?: number | undefined;
   /** The last measurement of a document at the size limit. */
   measured?: { readonly events: number; readonly bytes: number };
   /** Nothing is sent until it is stored. After a crash the former events would return, to be rebased again. */
@@ -84,8 +82,8 @@ export class WriteRecords {
   /** Drops what only a backlog needs from the settled groups, and the empty records of groups that are not loaded. */
   sweep(isSettled: (key: string) => boolean, isLoaded: (key: string) => boolean): void {
     this.byKey.forEach((record, key) => {
-      const { plan, lack, sent, replacement, retry, base, postponed } = record;
-      if ((base ?? postponed) !== undefined && isSettled(key)) record.base = record.postponed = undefined;
+      const { plan, lack, sent, replacement, retry, base } = record;
+      if (base !== undefined && isSettled(key)) record.base = undefined;
       const isEmpty = (plan ?? lack ?? sent ?? retry) === undefined && replacement?.isStored !== false;
       if (isEmpty && !isLoaded(key)) this.byKey.delete(key);
     });

@@ -40,7 +40,6 @@ const CASES: [rule: number, situation: string, step: Step, facts: Partial<Facts>
   [19, "a reader's altered copy", "send", { ...ALTERED, mayWrite: false }],
   [19, "an altered copy with a write", "send", { isAltered: true }],
   [20, "a lost permission during a login", "wait-for-level", { ...REVOKED, isAnswered: false }],
-  [20, "a refusal in doubt", "wait-for-others", { ...FETCHED, isInDoubt: true }],
   [20, "a state during a login", "wait-for-level", { ...FETCHED, isAnswered: false }],
   [21, "a write without access", "set-aside", REVOKED],
   [21, "a planned lack without access", "set-aside", { ...REVOKED, owes: false, isLacking: true, plan: "unfenced" }],

@@ -20,8 +20,6 @@ export interface Facts {
   readonly isLacking: boolean;
   readonly isAltered: boolean;
   readonly isKeyless: boolean;
-  /** The refusals of the plan wait for earlier writes of other groups; see `Doubts`. */
-  readonly isInDoubt?: boolean;
   readonly plan: "none" | "unfenced" | "fenced";
   /** What has just arrived: no whole state, one that misses events that it must have, or one to build on. */
   readonly answer?: "partial" | "stale" | "current" | undefined;
@@ -39,7 +37,7 @@ export interface Trial {
 export type Step =
   | "send"
   | "plan"
-  | `wait-for-${"author" | "key" | "level" | "others" | "server" | "state"}`
+  | `wait-for-${"author" | "key" | "level" | "server" | "state"}`
   | `request-${"fence" | "state"}`
   | "try-rebase"
   | "rebase"
@@ -57,7 +55,6 @@ export function nextStep(facts: Facts): Step {
     if (plan === "none" && !isForbidden && !(facts.isAltered && mayWrite && !owes)) return "send"; // 19
   }
   if (!facts.isAnswered) return "wait-for-level"; // 20
-  if (facts.isInDoubt === true && plan === "fenced" && mayWrite) return "wait-for-others"; // 20
   // The user may be a writer again when the write arrives, and then it counts.
   const needsFence = isForbidden && mayRead && facts.hasSent;
   if (needsFence && plan === "none") return "plan"; // 21a

@@ -72,6 +72,11 @@ export class OwnEpochs {
     }
   }
 
+  /** Of a group that was deleted and created again, the server may lack both steps. */
+  firstOwed({ key, epoch }: Pick<GroupRef, "key" | "epoch">): number {
+    return epoch % 2 === 1 && this.owes({ key, epoch: epoch - 1 }) ? epoch - 1 : epoch;
+  }
+
   /** Whether the server is not known to have the group's epoch. */
   owes({ key, epoch }: Pick<GroupRef, "key" | "epoch">): boolean {
     return (this.#epochs.get(key) ?? epoch) < epoch;

@@ -1,10 +1,9 @@
 // Gathers the facts about a client's unconfirmed writes, and carries out what `nextStep` decides.
-import { type Actor, VersionVector } from "@coppice/crdt";
+import { VersionVector } from "@coppice/crdt";
 import { encodeGroupId, formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../../../core/directory/group.ts";
 import { eventsOfAll, prefixOf } from "../../../core/events/run-parts.ts";
 import { Run } from "../../../core/events/run.ts";
-import { successorPrefix } from "../../common/actor-numbering.ts";
 import type { Rebase } from "../../rebase/rebase.ts";
 import { spansRestore } from "../../../core/group/restored-epoch.ts";
 import { compareLife, rootOf } from "../../../core/group/subdocument-ids.ts";
@@ -25,12 +24,13 @@ import {
   type Vector,
 } from "../../../core/wire/messages.ts";
 import { Backoff } from "../backoff.ts";
+import { hasOriginals, isSameGroup, kindOf, rebasedActors } from "./answer-facts.ts";
 import { Authors } from "./authors.ts";
-import { BacklogOrder } from "./backlog-order.ts";
 import { CLASH, clashesWith, isBlind } from "./blind-documents.ts";
 import { confirmedVector, followsMissing } from "./confirmed-runs.ts";
 import { fitsNow, isWorthMerging } from "./condensed-documents.ts";
-import { Doubts, type DoubtsEnvironment } from "./doubts.ts";
+import { Sender } from "./sender.ts";
+import type { ServerAnswers } from "../server-answers.ts";
 import { keepDeleted } from "../../rebase/deleted-writes.ts";
 import { type Plan, WriteRecords } from "./group-writes.ts";
 import { stateAt } from "./known-base.ts";
@@ -67,10 +67,10 @@ export interface OwnWritesLink {
   readonly outbox: Outbox;
   readonly clock: ServerClock;
   readonly retention: Retention;
+  readonly answers: ServerAnswers;
   /** The server, once it has accepted the newest credentials and sent the group's level. */
   answering(key: string): Peer | undefined;
-  /** Whether the server has answered that it does not serve a group. */
-  isUnserved(key: string): boolean;
+  isLoggedIn(): boolean;
 }
 
 /** For so many comparison intervals, five minutes by default, a client waits for its server to get events that it lacks. */
@@ -92,8 +92,7 @@ export class OwnWrites {
   declare readonly epochs: OwnEpochs;
   declare readonly authors: Authors;
   declare readonly uploads: Uploads;
-  declare readonly doubts: Doubts;
-  declare readonly order: BacklogOrder;
+  declare readonly sender: Sender;
   readonly records: WriteRecords = new WriteRecords();
   readonly #core: ClientCore;
   readonly #environment: OwnWritesEnvironment;
@@ -104,8 +103,8 @@ export class OwnWrites {
   readonly #replacements: Replacements;
   /** Runs of which a notice has said that the server does not accept them yet. */
   readonly #reported = new WeakSet<Run>();
-  /** The server follows each refusal with the message `refused`, which has no epoch. */
-  #lastRefusal: Refusal | undefined;
+  /** The server follows each refusal with the message `refused`, which must be ignored for this group. */
+  #ignoredRefusal: string | undefined;
 
   constructor(core: ClientCore, environment: OwnWritesEnvironment, link: OwnWritesLink) {
     this.#core = core;
@@ -137,17 +136,9 @@ export class OwnWrites {
         if (server !== undefined && this.owes(group)) this.plan(server, group);
       },
     });
-    const backlog = this.#describeBacklog();
-    this.doubts = new Doubts(backlog);
-    this.order = new BacklogOrder({
-      ...backlog,
-      awaits: (group, time) => this.doubts.awaits(group, time),
-      resume: (group) => this.uploads.resume(group),
-    });
     this.uploads = new Uploads(core, {
       ...environment,
-      doubts: this.doubts,
-      order: this.order,
+      isAlone: ({ key }) => this.sender.isAlone(key),
       awaited: this.#awaited,
       sent: this.#sent,
       authors: this.authors,
@@ -172,43 +163,48 @@ export class OwnWrites {
         return plan !== undefined;
       },
     });
+    this.sender = this.#newSender();
   }
 
-  #describeBacklog(): DoubtsEnvironment {
-    const { table, syncIntervalMs } = this.#environment;
-    let unread: Group[] | undefined;
-    return {
-      records: this.records,
-      patienceMs: LACKING_INTERVALS * syncIntervalMs,
-      now: () => this.#core.now(),
-      owing: () => [...table.active].filter(({ engine }) => engine?.unacknowledged.isEmpty === false),
-      isLoading: () => {
-        const { groups } = this.#core;
-        unread ??= [...groups.views()].flatMap(({ key, hasJournalTail }) => (hasJournalTail && groups.get(key)) || []);
-        unread = unread.filter((group) => group.hasJournalTail && group.isLoading && group.failure === undefined);
-        return unread.length > 0;
-      },
-      isHeld: (group) => this.order.isHeld(group),
-      partnersOf: (group) => this.uploads.bundles.partnersOf(group),
-      isStuck: (group) =>
-        !this.expectsToSend(group) ||
-        this.#link.isUnserved(group.key) ||
-        this.#reported.has(group.engine?.ownRuns()[0] as Run) ||
-        this.uploads.bundles.withholds(group),
-    };
+  #newSender(): Sender {
+    const { epochs, uploads, records } = this;
+    const { answers } = this.#link;
+    return new Sender(this.#core, {
+      epochs,
+      uploads,
+      answers,
+      ask: (server, group) => this.#environment.antiEntropy.ask(server, group),
+      isLoggedIn: () => this.#link.isLoggedIn(),
+      isStuck: (group) => this.#isStuck(group),
+      isUndecided: (group) =>
+        this.isLacking(group) || !(answers.levels.has(group.key) || answers.isPostponed(group.key)),
+      isBusy: ({ group, run }) =>
+        records.of(group).plan !== undefined ||
+        (!!run && uploads.isUnderWay(group, run) && !uploads.attemptOf(run)?.isRepeated),
+    });
   }
 
-  /** Whether the present user has unconfirmed writes that the last known level allows. */
-  expectsToSend(group: Group): boolean {
-    const runs = this.#mayWrite(group) ? group.engine?.ownRuns() : undefined;
-    return runs?.some((run) => !this.authors.isForeignRun(group, run)) === true;
+  /** Whether what a group owes waits for something else than its turn. */
+  #isStuck(group: Group): boolean {
+    if (group.failure !== undefined || this.#link.answers.levels.get(group.key) === "unavailable") return true;
+    if (this.#reported.has(group.engine?.ownRuns()[0] as Run) || this.uploads.bundles.withholds(group)) return true;
+    return this.neededLevel(group) === undefined;
+  }
+
+  /** The level that the present user's unconfirmed changes need, if the last known level has allowed them. */
+  neededLevel(group: Group): "write" | "delete" | undefined {
+    const level = this.#environment.levels.get(group.key) ?? "delete";
+    if (level === "delete" && this.epochs.owes(group) && !this.authors.isForeign(group)) return "delete";
+    if (!allows(level, "write")) return undefined;
+    const isOwn = (run: Run): boolean => !this.authors.isForeignRun(group, run);
+    return group.hasJournalTail || group.engine?.ownRuns().some(isOwn) ? "write" : undefined;
   }
 
   /** The server has an own run. */
   confirmed(group: Group, run: Run): void {
     this.#link.retention.confirmed(group, run);
-    this.doubts.confirmed(group, run);
-    this.order.confirmed();
+    this.#link.answers.confirmed(group.key);
+    this.sender.confirmed(group);
     this.#link.provisional.setAside.confirmed(group.key, run);
   }
 
@@ -271,7 +267,10 @@ export class OwnWrites {
   hidesEpoch(group: Group): boolean {
     if (!this.epochs.owes(group)) return false;
     return (
-      this.#deleteVia(group) === undefined || this.authors.isForeign(group) || this.uploads.bundles.withholds(group)
+      this.#deleteVia(group) === undefined ||
+      this.authors.isForeign(group) ||
+      this.uploads.bundles.withholds(group) ||
+      !this.sender.releases(group)
     );
   }
 
@@ -325,7 +324,6 @@ export class OwnWrites {
       isLacking: this.isLacking(group),
       isAltered: known?.isAltered === true,
       isKeyless: engine?.isKeyless === true && !group.isEmpty,
-      isInDoubt: this.doubts.isWaiting(group),
       plan: plan === undefined ? "none" : plan.fence?.server === server ? "fenced" : "unfenced",
       answer,
     };
@@ -448,9 +446,11 @@ export class OwnWrites {
 
   /** The server names an event that it has refused. */
   onRefusal(server: Peer, group: Group, refusal: Refusal): void {
-    this.#lastRefusal = refusal;
-    if (refusal.epoch !== group.epoch || !group.vector.covers(refusal.actor, refusal.seq)) return;
-    if (refusal.cause === "invalid") this.#doubt(group, refusal);
+    const isCurrent = refusal.epoch === group.epoch && group.vector.covers(refusal.actor, refusal.seq);
+    const isEarly = isCurrent && this.sender.takesBack(group, refusal);
+    this.#ignoredRefusal =
+      refusal.cause !== "early" && (isEarly || refusal.epoch < group.epoch) ? group.key : undefined;
+    if (!isCurrent || isEarly) return;
     if (refusal.cause === "unavailable")
       this.uploads.bundles.obstruct(group.key, (this.records.of(group).obstacle = refusal.reason));
     if (refusal.cause !== "unavailable") this.plan(server, group, refusal);
@@ -458,23 +458,11 @@ export class OwnWrites {
     else if (this.#reportWaiting(group, refusal.reason)) this.#link.client.unserved?.(group.domain);
   }
 
-  #doubt(group: Group, refusal: Refusal): void {
-    const accept = (server: Peer): void => {
-      if (this.#link.answering(group.key) === server) this.advance(server, group);
-    };
-    const askAgain = (server: Peer): void => {
-      // Any other reason for the plan shows again when the writes are sent.
-      this.records.of(group).plan = undefined;
-      accept(server);
-    };
-    this.doubts.refused(group, refusal, { accept, askAgain });
-  }
-
   /** The server has refused an event or an epoch. A released server does not say which, nor why. */
   onRefused(server: Peer, group: Group): void {
-    const isOutdated = this.#lastRefusal?.key === group.key && this.#lastRefusal.epoch < group.epoch;
-    this.#lastRefusal = undefined;
-    if (isOutdated || this.records.of(group).plan !== undefined) return;
+    const isIgnored = this.#ignoredRefusal === group.key;
+    this.#ignoredRefusal = undefined;
+    if (isIgnored || this.records.of(group).plan !== undefined) return;
     const hasRuns = group.engine?.unacknowledged.isEmpty === false;
     if (hasRuns && this.uploads.isAnswered(group)) {
       askForTime(server);
@@ -614,6 +602,7 @@ export class OwnWrites {
       if (server !== undefined && this.#core.groups.get(group.key) === group) this.advance(server, group);
     });
     for (const run of runs ?? []) this.#sent.wereHeld(group, run);
+    if (runs?.length) this.sender.add(group);
     return runs !== undefined;
   }
 
@@ -754,6 +743,10 @@ export class OwnWrites {
       const accepted = prefixOf(run, state?.vector.get(run.actor) ?? 0);
       if (accepted !== undefined) this.confirmed(group, accepted);
     }
+    // A merged document takes the place of its oldest edit.
+    const [oldest] = group.engine?.ownRuns() ?? [];
+    for (const part of rebase?.difference ?? [])
+      this.#core.sequence.wrote(group, part, oldest && this.sender.line.placeOf(group, oldest));
     const replacing = {
       ref,
       state,
@@ -769,7 +762,6 @@ export class OwnWrites {
     record.base = isPlain && state !== undefined && rebase !== undefined ? { state, runs: rebase.runs } : undefined;
     record.plan = undefined;
     this.#lost.forget(group);
-    this.doubts.replaced(group);
     const progress: { isStored: boolean } = (record.replacement = { isStored: false });
     this.#replacements.replace(group, replacing, () => {
       progress.isStored = true;
@@ -795,6 +787,11 @@ export class OwnWrites {
       const group = groupOf(key);
       return group === undefined || !(group.hasJournalTail || this.owes(group));
     };
+    this.#core.sequence.sweep((key) => {
+      const group = groupOf(key);
+      const oldest = group && !this.epochs.owes(group) && group.engine?.ownRuns()[0];
+      return oldest ? this.sender.line.placeOf(group, oldest) : isSettled(key) ? Infinity : -Infinity;
+    });
     const now = this.#link.clock.heardAt;
     const forgottenAt = this.#core.notes.sweep(isSettled, now, (deleted, key) => {
       const group = groupOf(key);
@@ -810,41 +807,6 @@ export class OwnWrites {
     this.records.sweep(isSettled, (key) => groupOf(key)?.phase === "active");
     this.#link.outbox.sweep(groupOf);
   }
-}
-
-/** Whether the server's group is this one, or it has none and would create this one. */
-function isSameGroup(group: Group, { epoch, type }: GroupRef): boolean {
-  return epoch === 0 ? group.epoch === 1 : epoch === group.epoch && type === group.typeName;
-}
-
-function kindOf(answer: State | Vector, server: Peer, group: Group, plan: Plan | undefined): Facts["answer"] {
-  const { group: ref, vector } = answer;
-  if (answer.kind === "state" ? !answer.whole : vector.size > 0 && ref.epoch % 2 === 1) return "partial";
-  if (plan === undefined) return isSameGroup(group, ref) && vector.includes(group.vector) ? "current" : "stale";
-  const { fence } = plan;
-  return fence?.server === server && (ref.epoch > fence.epoch || vector.includes(fence.vector)) ? "current" : "stale";
-}
-
-/**
- * Whether a member that was cut off has supplied own events of which this client holds copies. Those of other nodes do not count: their
- * author could forge such a pair, and have it deleted with this user's rights.
- */
-function hasOriginals({ engine, vector }: Group, theirs: VersionVector): boolean {
-  const held = new HeldWrites(vector);
-  const hasReturned = (actor: Actor): unknown =>
-    engine?.incarnation.isOwn(actor) && held.findOther(actor, vector.get(actor) + 1, theirs.get(actor));
-  return !engine?.isDocument && theirs.aheadOf(vector).some(hasReturned);
-}
-
-/**
- * The actors of unconfirmed writes that a copy of this store has rebased with a release up to 0.2.0. Those copies have no ids. A
- * document's changes apply once anyway.
- */
-function rebasedActors({ engine }: Group, theirs: VersionVector): Set<Actor> {
-  const actors = new Set<Actor>();
-  if (engine?.isDocument === false) for (const { actor } of engine.ownRuns()) actors.add(actor);
-  for (const actor of actors) if (actorsWith(theirs, successorPrefix(actor)).length === 0) actors.delete(actor);
-  return actors;
 }
 
 /** Every server answers such a hello with a heartbeat. */

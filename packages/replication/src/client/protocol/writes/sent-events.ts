@@ -57,15 +57,8 @@ export class SentEvents {
    */
   release(group: Group, runs: readonly Run[], isAll: boolean, server: Peer): readonly Run[] {
     const sent = this.#of(group);
-    const marks = this.#outbox.notesOf(group)?.neverSentAfter;
-    const counts = (run: Run): boolean => mayCountTwice(group, run);
-    const marked = marks && runs.filter((run) => run.lastSeq > (marks[run.actor] ?? run.lastSeq));
-    if (marks && marked?.some(counts)) {
-      if (isAll) delete this.#outbox.edit(group).neverSentAfter;
-      else for (const { actor, lastSeq } of marked) marks[actor] = lastSeq;
-      sent.version = this.#outbox.changed();
-    }
-    const waiting = this.#outbox.isSaved(sent.version) ? -1 : runs.findIndex(counts);
+    this.unmark(group, runs, isAll);
+    const waiting = this.isSaving(group) ? runs.findIndex((run) => mayCountTwice(group, run)) : -1;
     const released = waiting < 0 ? runs : runs.slice(0, waiting);
     if (released.length === 0) return released;
     if (!isSameProcess(sent.recipient, server))
@@ -79,6 +72,20 @@ export class SentEvents {
       if (isUnfenced) sent.unfenced.set(actor, Math.max(lastSeq, sent.unfenced.get(actor) ?? 0));
     }
     return released;
+  }
+
+  /** Withdraws the marks of runs that are about to be sent. */
+  unmark(group: Group, runs: readonly Run[], isAll: boolean): void {
+    const [sent, marks] = [this.#of(group), this.#outbox.notesOf(group)?.neverSentAfter];
+    const marked = marks && runs.filter((run) => run.lastSeq > (marks[run.actor] ?? run.lastSeq));
+    if (!marks || !marked?.some((run) => mayCountTwice(group, run))) return;
+    if (isAll) delete this.#outbox.edit(group).neverSentAfter;
+    else for (const { actor, lastSeq } of marked) marks[actor] = lastSeq;
+    sent.version = this.#outbox.changed();
+  }
+
+  isSaving(group: Group): boolean {
+    return !this.#outbox.isSaved(this.#of(group).version);
   }
 
   /** Whether no member holds an event. `dropper` has shown that it has handled all that it was sent, and lacks the event. */

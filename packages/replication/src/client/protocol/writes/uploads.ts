@@ -1,4 +1,4 @@
-// Sends a client's runs to its server: in order, within a window, and only those that the server can accept.
+// Sends the runs of a group whose turn it is: within a window, and only those that the server can accept.
 import { VersionVector } from "@coppice/crdt";
 import { type Group, refOf } from "../../../core/directory/group.ts";
 import { Run } from "../../../core/events/run.ts";
@@ -7,29 +7,26 @@ import type { GroupEngine } from "../../../core/group/engine.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { SyncParts } from "../../../core/sync/sync-parts.ts";
 import { encodeMessage } from "../../../core/wire/message-codec.ts";
-import type { Events, Vector } from "../../../core/wire/messages.ts";
+import type { Events, Refusal, Vector } from "../../../core/wire/messages.ts";
 import { messageHeadBytes } from "../../rebase/message-sizes.ts";
 import { type ProvisionalEngine, asProvisional } from "../../rebase/provisional-engine.ts";
 import type { ClientCore } from "../client-core.ts";
 import type { Authors } from "./authors.ts";
-import type { BacklogOrder } from "./backlog-order.ts";
 import { isBlind } from "./blind-documents.ts";
 import { type Bundle, Bundles, type BundlesEnvironment } from "./bundles.ts";
 import { mayBeMostlyDeleted } from "./condensed-documents.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
-import type { Doubts } from "./doubts.ts";
+import type { Entry } from "./line.ts";
 import { ResumableRuns } from "./resumable-runs.ts";
 import type { SentEvents } from "./sent-events.ts";
 import type { ServerClock } from "../server-clock.ts";
 import type { AwaitedWrites } from "./awaited-writes.ts";
 
 /** Runs of one group that are sent and not acknowledged. */
-const WINDOW_RUNS = 200;
+export const WINDOW_RUNS = 200;
 const WINDOW_BYTES = 512 * 1024;
 /** A longer run is divided, so that a link that breaks loses little. */
 const RUN_BYTES_MAX = 128 * 1024;
-/** So many waiting groups are examined for a write that can pass a large one. */
-const LOOKS_MAX = 256;
 
 export interface UploadsEnvironment
   extends Pick<SyncParts, "antiEntropy">, Omit<BundlesEnvironment, "through" | "resume"> {
@@ -37,8 +34,8 @@ export interface UploadsEnvironment
   readonly sent: SentEvents;
   readonly authors: Authors;
   readonly clock: ServerClock;
-  readonly doubts: Doubts;
-  readonly order: BacklogOrder;
+  /** See `Sender.isAlone`. */
+  isAlone(group: Group): boolean;
   random(): number;
   wake(): void;
   /** The server, if writes to the group may go to it now. */
@@ -62,6 +59,24 @@ interface Upload {
   waiting?: readonly Run[] | undefined;
 }
 
+/** What the `Sender` allows a group. */
+interface Turn {
+  /** The last run that may leave. */
+  readonly last?: Run;
+  /** Whether another group has an earlier write that is unconfirmed. */
+  readonly isAhead: boolean;
+  /** See `Events.after`. */
+  readonly after?: Entry | undefined;
+}
+
+/** The last time that a run was sent on this link. */
+interface Attempt extends Pick<Turn, "isAhead"> {
+  readonly serial: number;
+  /** Whether the server has ignored it before, although it was its turn. */
+  readonly isRepeated: boolean;
+  refusal?: Refusal["cause"];
+}
+
 export class Uploads {
   declare readonly resumable: ResumableRuns;
   declare readonly bundles: Bundles;
@@ -69,7 +84,14 @@ export class Uploads {
   readonly #environment: UploadsEnvironment;
   #uploads = new WeakMap<GroupEngine, Upload>();
   readonly #uncommitted = new WeakSet<Run>();
-  readonly #due = new Set<Group>();
+  /** The groups that may have something to send. */
+  readonly due: Set<Group> = new Set();
+  #attempts = new WeakMap<Run, Attempt>();
+  #serial = 0;
+  /** The runs that were committed in this tick, and wait for their turn. */
+  readonly #published: (readonly [Group, Run])[] = [];
+  /** Whether a run has found no room on the link in this tick. */
+  #needsRoom = false;
 
   constructor(core: ClientCore, environment: UploadsEnvironment) {
     this.#core = core;
@@ -86,6 +108,7 @@ export class Uploads {
     this.resumable.linkUp();
     this.bundles.linkUp();
     this.#uploads = new WeakMap();
+    this.#attempts = new WeakMap();
   }
 
   #of({ engine }: Group): Upload | undefined {
@@ -100,7 +123,39 @@ export class Uploads {
   /** Whether an unconfirmed run was sent on this link. */
   hasSent(group: Group): boolean {
     const known = this.#of(group)?.known;
-    return group.engine?.ownRuns().some(({ actor, firstSeq }) => known?.covers(actor, firstSeq)) === true;
+    return (
+      group.engine?.ownRuns().some((run) => this.#attempts.has(run) || known?.covers(run.actor, run.firstSeq)) === true
+    );
+  }
+
+  attemptOf(run: Run): Attempt | undefined {
+    return this.#attempts.get(run);
+  }
+
+  wasSent(group: Group, { actor, lastSeq }: Run): boolean {
+    return this.#of(group)?.known.covers(actor, lastSeq) === true;
+  }
+
+  /** Whether a run was sent, and the server is not known to have dropped it. */
+  isUnderWay(group: Group, run: Run): boolean {
+    return this.wasSent(group, run) && this.#environment.recipient(group) !== undefined;
+  }
+
+  /** Whether a run is stored and unsent, and the server takes writes to its group. */
+  isWaiting(group: Group, run: Run): boolean {
+    return !this.#uncommitted.has(run) && !this.wasSent(group, run) && !!this.#environment.recipient(group);
+  }
+
+  firstUnsent(group: Group): Run | undefined {
+    return group.engine?.unacknowledged.runs.find((run) => !this.wasSent(group, run));
+  }
+
+  /** The server has dropped a run, and those after it. */
+  takeBack(group: Group, run: Run): void {
+    const [upload, runs = []] = [this.#of(group), group.engine?.unacknowledged.runs];
+    if (upload !== undefined) rewind(upload, runs.slice(runs.indexOf(run)));
+    this.resumable.forget(run);
+    this.resume(group);
   }
 
   isComplete(group: Group): boolean {
@@ -120,9 +175,15 @@ export class Uploads {
 
   published(group: Group, fresh: readonly FreshRun[]): void {
     const own = fresh.filter(({ run }) => this.#uncommitted.delete(run));
-    if (own.length > 0 && !this.#send(group)) this.#due.add(group);
-    // The link may have become blocked, or broken, during the commit.
-    for (const { run } of own) this.#environment.sent.markIfUnsent(group, run);
+    if (own.length === 0) return;
+    this.resume(group);
+    if (this.#environment.isAlone(group)) this.send(group, { isAhead: false });
+    for (const { run } of own) this.#published.push([group, run]);
+  }
+
+  /** Call at the end of each tick. The link may have become blocked, or broken, during a commit. */
+  markUnsent(): void {
+    for (const [group, run] of this.#published.splice(0)) this.#environment.sent.markIfUnsent(group, run);
   }
 
   answered(group: Group, theirs: VersionVector, isComplete: boolean): void {
@@ -171,7 +232,7 @@ export class Uploads {
 
   /** More of the group may be sent now. */
   resume(group: Group): void {
-    if (group.engine?.unacknowledged.isEmpty === false) this.#due.add(group);
+    if (group.engine?.unacknowledged.isEmpty === false) this.due.add(group);
   }
 
   acknowledged(group: Group): void {
@@ -180,32 +241,27 @@ export class Uploads {
     this.bundles.held.clear();
   }
 
-  flush(server: Peer): void {
-    this.#environment.order.review(server);
-    if (this.#due.size === 0) return;
-    const unfinished: Group[] = [];
-    let looks = 0;
-    for (const group of this.#due) {
-      if (!hasRoom(server) && (!server.queue.isTurnToPass || ++looks > LOOKS_MAX)) break;
-      const { end } = server.queue;
-      if (this.#send(group)) this.#due.delete(group);
-      else if (server.queue.end > end) unfinished.push(group);
-    }
-    // The groups take turns, so that a long backlog of one does not hold up the others.
-    for (const group of unfinished) if (this.#due.delete(group)) this.#due.add(group);
+  /** The `Sender` has sent what it could, up to `waiting`. */
+  flushed(server: Peer, waiting: readonly Entry[]): void {
+    const { sent } = this.#environment;
+    // One save of the outbox serves a fragment's worth of runs.
+    let room = waiting[0] && sent.isSaving(waiting[0].group) ? server.fragmentBytes : 0;
+    for (const { group, run } of waiting)
+      if (run && (room -= run.bytes.length) > 0 && this.isWaiting(group, run)) sent.unmark(group, [run], false);
     // The transport takes the queue at the end of this tick, and reports nothing unless that blocks it.
-    if (this.#due.size > 0 && !server.isBlocked && (server.queueBytes > 0 || !server.hasRoom)) this.#environment.wake();
+    if (this.#needsRoom && !server.isBlocked && (server.queueBytes > 0 || !server.hasRoom)) this.#environment.wake();
+    this.#needsRoom = false;
   }
 
-  /** Returns false if the group waits for room on the link, or for the outbox. */
-  #send(group: Group): boolean {
-    const begun = this.#of(group);
-    if (begun !== undefined) begun.waiting = undefined;
-    const engine = asProvisional(group.engine);
-    if (engine === undefined || engine.unacknowledged.isEmpty) return true;
-    const server = this.#environment.recipient(group);
-    if (server === undefined) return true;
-    if (!hasRoom(server) && passingRoom(server, group) <= 0) return false;
+  /** Requests what must precede the first run of a link, which need not wait for its turn. Returns whether runs can be sent. */
+  prepare(group: Group): boolean {
+    const [engine, server] = [asProvisional(group.engine), this.#environment.recipient(group)];
+    if (server && engine?.unacknowledged.isEmpty === false && this.#isReady(server, group, engine)) return true;
+    this.due.delete(group);
+    return false;
+  }
+
+  #isReady(server: Peer, group: Group, engine: ProvisionalEngine): boolean {
     // Runs of an earlier process wait for an answer: a copy of this store may have rebased them. So do those to be merged.
     const isFirst = (): boolean =>
       group.epoch === 1 &&
@@ -215,18 +271,36 @@ export class Uploads {
       // It may have arrived, and only its acknowledgement was lost.
       !engine.unacknowledged.runs.some((run) => this.resumable.hasBegun(run)) &&
       !(engine.isDocument && (engine.unacknowledged.runs.length > WINDOW_RUNS || mayBeMostlyDeleted(engine)));
-    const upload = begun ?? (isFirst() ? this.#begin(group, false) : undefined);
+    const upload = this.#of(group) ?? (isFirst() ? this.#begin(group, false) : undefined);
     if (upload === undefined) {
       if (!server.requests.asked.has(group.key)) this.#environment.antiEntropy.ask(server, group);
-      return true;
+      return false;
     }
     const { mayMerge } = upload;
     upload.mayMerge = false;
-    if (mayMerge && upload.isComplete && this.#environment.merges(server, group, engine)) return true;
-    const next = this.#next(server, group, engine, upload);
-    if (next.length === 0) return true;
+    return !(mayMerge && upload.isComplete && this.#environment.merges(server, group, engine));
+  }
+
+  send(group: Group, turn: Turn): void {
+    const server = this.due.has(group) && this.prepare(group) && this.#environment.recipient(group);
+    if (server && this.#send(server, group, turn)) this.due.delete(group);
+  }
+
+  /** Returns false if the group waits for its next turn, for room on the link, or for the outbox. */
+  #send(server: Peer, group: Group, turn: Turn): boolean {
+    const [upload, engine] = [this.#of(group) as Upload, group.engine as ProvisionalEngine];
+    upload.waiting = undefined;
+    const isFull =
+      !hasRoom(server) && [group, turn.after?.group ?? group].some((each) => passingRoom(server, each) <= 0);
+    this.#needsRoom ||= isFull;
+    if (isFull) return false;
     const isPart = (run: Run): boolean => this.bundles.noteOf(group, run)?.parts !== undefined;
+    const isLast = ({ actor, lastSeq }: Run): boolean => actor === turn.last?.actor && lastSeq === turn.last.lastSeq;
+    // A bundle may need any run of the window.
+    const next = this.#next(server, group, upload, (found) => isLast(found.at(-1) as Run) && !found.some(isPart));
+    if (next.length === 0) return true;
     const runs = leavingNow(server, group, next, messageHeadBytes(engine), next.some(isPart));
+    this.#needsRoom ||= runs.length < next.length;
     if (runs.length === 0) return false;
     const released = this.#environment.sent.release(
       group,
@@ -234,43 +308,48 @@ export class Uploads {
       runs.at(-1) === engine.unacknowledged.runs.at(-1),
       server,
     );
-    for (const run of released) {
+    let { after } = turn;
+    for (const run of released.slice(0, released.findIndex(isLast) + 1 || undefined)) {
       // It has gone with an earlier part.
       if (upload.known.covers(run.actor, run.lastSeq)) continue;
-      if (!isPart(run)) {
-        this.#post(server, group, new Map<Run, Group>().set(run, group), []);
-        continue;
-      }
-      if (released.length < runs.length) return false;
-      upload.waiting = released.slice(released.indexOf(run));
+      if (isPart(run) && released.length < runs.length) return false;
+      if (isPart(run)) upload.waiting = released.slice(released.indexOf(run));
       const deleted = new Set<Group>();
-      const bundle = this.bundles.gather(server, group, run, deleted);
+      const bundle = isPart(run) ? this.bundles.gather(server, group, run, deleted) : new Map([[run, group]]);
       if (bundle === undefined) return true;
-      this.#post(server, group, bundle, [...deleted]);
+      // The run of another tab does not depend on the one before it.
+      const isImplied = after?.group === group && after.run?.actor === run.actor;
+      this.#post(server, group, bundle, [...deleted], { ...turn, after: isImplied ? undefined : after });
+      after &&= { ...after, group, run };
     }
-    return released.length === next.length;
+    return released.some(isLast) ? this.firstUnsent(group) === undefined : released.length === next.length;
   }
 
   #through(group: Group, run: Run): readonly Run[] | undefined {
     const upload = this.#of(group);
     if (this.#environment.recipient(group) === undefined || this.#uncommitted.has(run)) return undefined;
-    if (upload?.known.covers(run.actor, run.lastSeq) === true) return [run];
-    return upload?.waiting?.slice(0, upload.waiting.indexOf(run) + 1 || undefined);
+    if (!this.wasSent(group, run)) return upload?.waiting?.slice(0, upload.waiting.indexOf(run) + 1 || undefined);
+    // An earlier part may have been dropped with it, and its transaction may need this one.
+    const runs = group.engine?.unacknowledged.runs ?? [];
+    return runs.slice(
+      runs.findIndex((each) => each === run || this.bundles.noteOf(group, each)?.parts),
+      runs.indexOf(run) + 1,
+    );
   }
 
-  #post(server: Peer, sender: Group, bundle: Bundle, deleted: readonly Group[]): void {
+  #post(server: Peer, sender: Group, bundle: Bundle, deleted: readonly Group[], { isAhead, after }: Turn): void {
     const parts: Events[] = [];
+    const serial = ++this.#serial;
     bundle.forEach((group, run) => {
       const upload = this.#of(group) as Upload;
-      if (upload.known.covers(run.actor, run.lastSeq)) rewind(upload, group.engine?.unacknowledged.runs ?? [], run);
+      const runs = group.engine?.unacknowledged.runs ?? [];
+      // A part is sent again with its transaction. The server has dropped what followed it.
+      if (upload.known.covers(run.actor, run.lastSeq)) rewind(upload, runs.slice(runs.indexOf(run)));
       upload.known.set(run.actor, run.lastSeq);
       upload.waiting = undefined;
-      // At the end of the set, where a flush that is under way finds it again.
-      if (group !== sender) {
-        this.#due.delete(group);
-        this.resume(group);
-      }
-      this.#environment.doubts.sent(group, run);
+      if (group !== sender) this.resume(group);
+      const former = this.#attempts.get(run);
+      this.#attempts.set(run, { serial, isAhead, isRepeated: former?.isAhead === false && !former.refusal });
       const wants = this.#environment.awaited.wantedFor(group, run);
       parts.push({ kind: "events", group: refOf(group), repaired: false, wants, run: run.bytes });
     });
@@ -280,14 +359,24 @@ export class Uploads {
       group: refOf(group),
       vector: this.#core.unseen.deleted(group) ?? new VersionVector(),
     }));
-    const isAlone = parts.length + deleted.length === 1;
-    const message = encodeMessage(isAlone ? (parts[0] as Events) : { kind: "bundle", parts, deletions });
+    const named =
+      after?.run && server.features.has("order")
+        ? { key: after.group.key, actor: after.run.actor, seq: after.run.lastSeq }
+        : undefined;
+    const encode = (first: Events): Uint8Array =>
+      encodeMessage(
+        parts.length + deleted.length === 1 ? first : { kind: "bundle", parts: parts.with(0, first), deletions },
+      );
+    let message = encode({ ...(parts[0] as Events), after: named });
+    // The limit on the size of a write leaves no room for the name.
+    if (message.length > server.sentBytesMax) message = encode(parts[0] as Events);
     server.answer(this.resumable.messageOf(server, bundle, message), sender.key);
     this.#core.watch.sent(sender, message.length);
   }
 
   /** The runs that fill the window, or a message if they must count together with a deletion. */
-  #next(server: Peer, group: Group, engine: ProvisionalEngine, upload: Upload): Run[] {
+  #next(server: Peer, group: Group, upload: Upload, isEnough: (runs: readonly Run[]) => boolean): Run[] {
+    const engine = group.engine as ProvisionalEngine;
     const { unacknowledged } = engine;
     const newest = unacknowledged.runs.at(-1) as Run;
     // Otherwise the server would accept the older runs with their wrong times, and the newer ones would precede them.
@@ -308,7 +397,6 @@ export class Uploads {
       if (!known.covers(run.actor, run.lastSeq)) {
         unacknowledged.replace(index, this.bundles.isolate(group, run));
         run = unacknowledged.divide(index, Math.min(RUN_BYTES_MAX, bytesMax));
-        while (this.#environment.order.splits(group, run)) run = unacknowledged.divide(index, run.bytes.length / 2);
         if (this.bundles.noteOf(group, run)?.omit !== undefined)
           return upload.isComplete ? this.#block(server, group) : next;
         if (!upload.isComplete && !run.canFollow(known)) break;
@@ -317,9 +405,9 @@ export class Uploads {
           return index === 0 && upload.isComplete && !unacknowledged.runs.every(isForeign)
             ? this.#block(server, group)
             : next;
-        if (!isWide && this.#environment.order.holds(group, run)) break;
         if (!upload.isComplete) known.set(run.actor, run.lastSeq);
         next.push(run);
+        if (isEnough(next)) break;
         isWide ||= this.bundles.isTied(group, run);
       }
       bytes += run.bytes.length;
@@ -333,13 +421,12 @@ export class Uploads {
   }
 }
 
-/** A part is sent again, because its transaction is. The server has dropped what followed it, so that is sent again, too. */
-function rewind(upload: Upload, runs: readonly Run[], part: Run): void {
+/** Counts these runs as unsent. */
+function rewind(upload: Upload, runs: readonly Run[]): void {
   const { known } = upload;
-  for (const { actor, firstSeq } of runs.slice(runs.indexOf(part) + 1))
-    known.set(actor, Math.min(known.get(actor), firstSeq - 1));
+  for (const { actor, firstSeq } of runs) known.set(actor, Math.min(known.get(actor), firstSeq - 1));
   // Otherwise the answer for each group would repeat the whole bundle.
-  if (upload.stalled === part) upload.stalled = undefined;
+  if (upload.stalled === runs[0]) upload.stalled = undefined;
 }
 
 /** Whether a message that is queued now leaves in this tick. A longer queue leaves only as fast as the transport takes it. */
