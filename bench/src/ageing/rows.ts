@@ -1,4 +1,5 @@
 // The rows of the benchmark, by the name that selects them on the command line.
+import { backlog } from "./backlog.ts";
 import { deletedCounters } from "./deleted-counters.ts";
 import { firstVisit } from "./first-visit.ts";
 import { brokenLink, encrypted, largeDocument, largeTable, largeWrite } from "./slow-link.ts";
@@ -19,6 +20,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   "breaking-link": breakingLink,
   "throttled-link": throttledLink,
   "write-beside": writeBeside,
+  backlog,
   "missed-edits": missedEdits,
   gossip,
   "page-loads": pageLoads,
