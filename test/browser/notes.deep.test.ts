@@ -166,6 +166,7 @@ describeInEngines("the notes example", (engine) => {
     await bob.device.setOffline(false);
     await shows(bob, "[role=alert]", "were not accepted");
     await expect.poll(status(bob)).toBe(SAVED);
+    await shows(bob, "[role=status] + mark", "set aside");
     // His editor keeps its document, and so the text that was set aside.
     expect([await text(ann)(), await text(bob)()].map((shown) => shown?.endsWith(" late"))).toEqual([false, true]);
     await shows(bob, ".tiptap[contenteditable=false]", "");

@@ -7,16 +7,19 @@ import { SetAside } from "./set-aside.tsx";
 import type { Workspace } from "./workspace.ts";
 
 export function SaveStatus({ node }: { node: BaseNode }) {
-  const { status, hasUnsent } = useSaveState(node);
+  const { status, hasUnsent, setAside } = useSaveState(node);
   useEffect(() => {
     const askFirst = (event: Event) => event.preventDefault();
     if (status === "saving") addEventListener("beforeunload", askFirst);
     return () => removeEventListener("beforeunload", askFirst);
   }, [status]);
   return (
-    <span role="status" data-status={status}>
-      {status === "offline" && hasUnsent ? "offline, saved here" : status}
-    </span>
+    <>
+      <span role="status" data-status={status}>
+        {status === "offline" && hasUnsent ? "offline, saved here" : status}
+      </span>
+      {setAside > 0 && <mark>some changes were set aside</mark>}
+    </>
   );
 }
 
