@@ -1,7 +1,21 @@
 /**
  * The tests of each release that are expected to fail against the checkout, as `{ file, test, reason }`. A run prints a failure as
  * `file > test`. The reason says why no program breaks, such as a corrected result, a reworded message or an internal member.
+ * `mayPass` marks a test whose outcome depends on the speed of the machine.
  */
 export const DIFFERENCES = {
-  "0.4.0": [],
+  "0.4.0": [
+    {
+      file: "packages/replication/src/client/transfers.test.ts",
+      test: "a large write from a client > lets a write of another group pass",
+      reason:
+        "the large write has its level from decide, so passing could get it refused; the small write arrives after it",
+    },
+    {
+      file: "packages/replication/src/client/transfers.test.ts",
+      test: "a large write between members > lets a write of another group pass",
+      reason: "a write passes only after half a second, and the test stops the line before that; both writes arrive",
+      mayPass: true,
+    },
+  ],
 };

@@ -13,7 +13,11 @@ export function findProblems(outcomes, differences) {
     const { file, test, reason } = difference;
     if (!reason) problems.push(`listed without a reason: ${file} > ${test}`);
     const ofFile = outcomes.filter((outcome) => outcome.file === file);
-    if (ofFile.length > 0 && ofFile.every((outcome) => outcome.test !== test || outcome.state === "passed"))
+    if (
+      !difference.mayPass &&
+      ofFile.length > 0 &&
+      ofFile.every((outcome) => outcome.test !== test || outcome.state === "passed")
+    )
       problems.push(`listed, but did not fail: ${file} > ${test}`);
   }
   if (outcomes.every(({ state }) => state === "skipped")) problems.push("no test ran");
