@@ -140,6 +140,18 @@ it("a write behind a refused one is not overtaken while it is rebased", () =>
     expect(await data([])).toMatchObject({ jobs: { a: "closed" }, findings: [2] });
   }));
 
+it("many refusals in the partitions of one table do not cost a rebase each", () =>
+  onSite(async (site) => {
+    await site.serve();
+    site.isOffline = true;
+    const { node, cards } = await site.open("ann");
+    for (let id = 0; id < 80; id++)
+      for (const title of ["bad", "good"]) cards.put({ board: title, id: String(id), title });
+    await node.connect(SERVER);
+    expect([await site.rest(), site.server.cards.size]).toEqual([true, 80]);
+    expect(site.notices.length).toBeLessThan(25);
+  }));
+
 it("a report takes text again after its job was closed and reopened offline", () =>
   onSite(async (site) => {
     const data = await serveJobs(site);

@@ -16,7 +16,9 @@ export interface SenderEnvironment extends Omit<LineEnvironment, "wasEarly">, St
 }
 
 /** After a refusal, so many places may be unconfirmed, and one more with each confirmation. The next refusal wastes them. */
-const AHEAD_MIN = 32;
+const AHEAD_MIN = 8;
+/** In order, each refusal costs a rebase. Beyond so many, a backlog within one domain goes group by group; see `ClientChecks.lookAhead`. */
+const REFUSALS_MAX = 16;
 
 export class Sender {
   declare readonly line: Line;
@@ -29,6 +31,7 @@ export class Sender {
   #released = new WeakMap<Group, number>();
   readonly #withheld = new Set<Group>();
   #aheadMax = Infinity;
+  #refusals = 0;
 
   constructor(core: ClientCore, environment: SenderEnvironment) {
     this.#core = core;
@@ -89,6 +92,7 @@ export class Sender {
     if (!run || !attempt) return cause === "early";
     // The server also judges the runs that follow the one which was taken back.
     const isEarly = attempt.isAhead || !uploads.wasSent(group, run);
+    if (cause === "invalid" && !isEarly) this.#refusals++;
     if (cause !== "early" && !(cause === "invalid" && isEarly)) return false;
     attempt.refusal = cause;
     // It was at the front, so the server takes no writes at present. The next retry repeats it.
@@ -101,11 +105,14 @@ export class Sender {
   /** Call at the end of each tick. */
   flush(server: Peer): void {
     const { uploads, answers } = this.#environment;
+    if (this.#refusals > 0 && this.isAlone("")) this.#refusals = 0;
     if (uploads.due.size + this.#withheld.size === 0 && !answers.hasPostponed) return this.#stalls.reset();
     for (const group of uploads.due) uploads.prepare(group);
     const groups = [...this.#groups].filter((group) => this.#keeps(group));
     const isJudged = groups.length > 1 && groups.some(({ key }) => !answers.isUnconditional(key));
     const entries = this.line.of(groups, isJudged);
+    if (this.#refusals > REFUSALS_MAX && groups.every(({ domain }) => domain === groups[0]?.domain))
+      for (const entry of entries) entry.place = 0;
     const front = entries.find(({ isStuck }) => !isStuck);
     const heads = new Map(entries.toReversed().map(({ group, place }) => [group.key, place]));
     const isDue = (key: string): boolean => (heads.get(key) ?? -Infinity) <= (front?.place ?? Infinity);
