@@ -139,16 +139,7 @@ export class Sender {
     for (let start = 0, end = 0, count = 0; start < entries.length && count < this.#aheadMax; start = end) {
       while (entries[end]?.place === entries[start]?.place) end++;
       const place = entries.slice(start, end);
-      const lasts = new Map(place.map((entry) => [entry.group, entry]));
-      for (const entry of lasts.values()) {
-        const { group, run } = entry;
-        if (!run || uploads.wasSent(group, run)) continue;
-        const first = uploads.firstUnsent(group) as Run;
-        const isAhead = earlier.size > Number(earlier.has(group));
-        if (isAhead && !this.#mayFollow(server, group, first, previous)) continue;
-        const isTie = entry.place < 0 && lasts.size > 1 && uploads.attemptOf(first) === undefined;
-        uploads.send(group, { last: run, isAhead: isAhead || isTie, after: isAhead ? previous : undefined });
-      }
+      this.#sendPlace(server, place, earlier, previous);
       for (const entry of place) {
         const { group, run, isStuck } = entry;
         if (isStuck) continue;
@@ -160,6 +151,24 @@ export class Sender {
       if (previous?.place === place[0]?.place) count++;
     }
     return [];
+  }
+
+  #sendPlace(server: Peer, place: readonly Entry[], earlier: ReadonlySet<Group>, previous: Entry | undefined): void {
+    const { uploads } = this.#environment;
+    const lasts = new Map(place.map((entry) => [entry.group, entry]));
+    // A group that has waited at a part goes on once another has sent their transaction.
+    for (let end = -1; end < server.queue.end;) {
+      end = server.queue.end;
+      for (const entry of lasts.values()) {
+        const { group, run } = entry;
+        if (!run || uploads.wasSent(group, run)) continue;
+        const first = uploads.firstUnsent(group);
+        const isAhead = earlier.size > Number(earlier.has(group));
+        if (!first || (isAhead && !this.#mayFollow(server, group, first, previous))) continue;
+        const isTie = entry.place < 0 && lasts.size > 1 && uploads.attemptOf(first) === undefined;
+        uploads.send(group, { last: run, isAhead: isAhead || isTie, after: isAhead ? previous : undefined });
+      }
+    }
   }
 
   /** Whether a run may leave before the earlier ones of other groups are confirmed. */
