@@ -82,6 +82,8 @@ export class Membership {
   #stored: StoredPhase | undefined;
   #isReading = true;
   #isCompleting = false;
+  /** Whether a peer had groups when it linked, which even a founder fetches. */
+  #hasFoundGroups = false;
 
   constructor(environment: MembershipEnvironment) {
     const { core } = environment;
@@ -171,6 +173,7 @@ export class Membership {
   onStatus(peer: Peer, status: Status): void {
     if (this.#effects === undefined || peer.hello === undefined) return;
     const isStranger = this.#strangers.delete(peer);
+    this.#hasFoundGroups ||= peer.status === undefined && status.domains.some(([, groups]) => groups > 0);
     this.survey.onStatus(peer, status);
     // Two replacements that start together may meet each other before they meet their cluster.
     const mayHaveErred = this.#joining === "member" && this.wasNeverLinked && this.approach === "dials";
@@ -239,7 +242,7 @@ export class Membership {
     const { groups, sources } = phase === "copying" ? this.#copy.record() : { groups: 0, sources: [] };
     if (phase === former?.phase && groups === former.groups && sources.length === former.sources.length) return;
     this.#stored = { phase, groups, sources };
-    effects.savePhase(this.#stored, phase === "member" && former?.phase === "copying");
+    effects.savePhase(this.#stored, phase === "member" && (former?.phase === "copying" || this.#hasFoundGroups));
   }
 
   #status(): Omit<Status, "kind" | "isQuestion" | "domains"> {
