@@ -16,7 +16,6 @@ import { isBlind } from "./blind-documents.ts";
 import { type Bundle, Bundles, type BundlesEnvironment } from "./bundles.ts";
 import { mayBeMostlyDeleted } from "./condensed-documents.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
-import type { Entry } from "./line.ts";
 import { ResumableRuns } from "./resumable-runs.ts";
 import type { SentEvents } from "./sent-events.ts";
 import type { ServerClock } from "../server-clock.ts";
@@ -57,6 +56,12 @@ interface Upload {
   mayMerge: boolean;
   /** The rest of the window, while its first run waits for the other parts of its transaction. */
   waiting?: readonly Run[] | undefined;
+}
+
+/** An entry of the line; see `line.ts`. */
+interface Entry {
+  readonly group: Group;
+  readonly run?: Run;
 }
 
 /** What the `Sender` allows a group. */
