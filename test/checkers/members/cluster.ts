@@ -127,11 +127,6 @@ export class Cluster {
     member.start(options, this.report);
   }
 
-  /** Turns are taken in one order, so two such tasks cannot deadlock. */
-  async inAllTurns(task: () => Promise<void>, [next, ...rest]: readonly Member[] = this.members): Promise<void> {
-    await (next === undefined ? task() : next.turns.take(() => this.inAllTurns(task, rest)));
-  }
-
   path(name: string): string {
     const { disk, folder } = this.#environment;
     return join(disk !== undefined && name === this.unreliable.name ? disk.path : folder, name);

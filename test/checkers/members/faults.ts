@@ -63,7 +63,7 @@ export async function inject(fault: Fault, context: FaultContext): Promise<void>
         await cluster.restart(member);
       });
     case "kill-all":
-      return await cluster.inAllTurns(() => killAll(cluster));
+      return await killAll(cluster);
     case "kill-at-start":
       return await member.turns.take(() => killAtStart(context, member));
     case "pause":
@@ -117,8 +117,9 @@ export async function inject(fault: Fault, context: FaultContext): Promise<void>
   }
 }
 
-/** Leaves no memory from which a lost write could return. */
-async function killAll(cluster: Cluster): Promise<void> {
+/** Leaves no memory from which a lost write could return. Turns are taken in one order, so two such faults cannot deadlock. */
+async function killAll(cluster: Cluster, [next, ...rest]: readonly Member[] = cluster.members): Promise<void> {
+  if (next !== undefined) return await next.turns.take(() => killAll(cluster, rest));
   cluster.report.note("kill all");
   await Promise.all(cluster.everyone.map((member) => member.kill()));
   await Promise.all(cluster.everyone.map((member) => cluster.restart(member)));

@@ -11,32 +11,30 @@ const ATTEMPT_MS = 10_000;
 /** Only for hangs. */
 const WAIT_MS_MAX = 120_000;
 
-/** It takes the turns of all members. Otherwise the only heir could be one that is about to be rolled back or switched to a copy. */
+/** No other fault may run beside it. Otherwise the only heir could be one that is about to be rolled back or switched to a copy. */
 export async function replace({ cluster, random }: { cluster: Cluster; random: Random }): Promise<void> {
   // It dials, and has no second directory.
   const member = random.pick(cluster.reliable.slice(0, -1));
-  await cluster.inAllTurns(async () => {
-    const former = member.storage;
-    cluster.report.note(`${former} leaves`);
-    if (!(await until(() => tryToLeave(member), WAIT_MS_MAX)))
-      return cluster.report.violation("STUCK", `${former} cannot leave`);
-    await member.kill();
-    rmSync(cluster.path(former), { recursive: true });
-    member.storage = `${former}-next`;
-    cluster.start(member);
-    if (random.chance(0.5)) await interruptCopy(cluster, member, random);
-    const isCaughtUp = async (): Promise<boolean> =>
-      (await hasAllLinks(member)) && (await member.process.call("caughtUp", ATTEMPT_MS));
-    if (!(await until(isCaughtUp, WAIT_MS_MAX, 20)))
-      return cluster.report.violation("STUCK", `${member.storage} does not catch up`);
-    cluster.judge(
-      `${member.storage} after its first copy`,
-      await member.process.call("views"),
-      ownWrites(former, Infinity),
-    );
-    cluster.report.count("checks", "replacements");
-    member.isReady = true;
-  });
+  const former = member.storage;
+  cluster.report.note(`${former} leaves`);
+  if (!(await until(() => tryToLeave(member), WAIT_MS_MAX)))
+    return cluster.report.violation("STUCK", `${former} cannot leave`);
+  await member.kill();
+  rmSync(cluster.path(former), { recursive: true });
+  member.storage = `${former}-next`;
+  cluster.start(member);
+  if (random.chance(0.5)) await interruptCopy(cluster, member, random);
+  const isCaughtUp = async (): Promise<boolean> =>
+    (await hasAllLinks(member)) && (await member.process.call("caughtUp", ATTEMPT_MS));
+  if (!(await until(isCaughtUp, WAIT_MS_MAX, 20)))
+    return cluster.report.violation("STUCK", `${member.storage} does not catch up`);
+  cluster.judge(
+    `${member.storage} after its first copy`,
+    await member.process.call("views"),
+    ownWrites(former, Infinity),
+  );
+  cluster.report.count("checks", "replacements");
+  member.isReady = true;
 }
 
 async function hasAllLinks({ process, links }: Member): Promise<boolean> {

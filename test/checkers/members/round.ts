@@ -79,7 +79,7 @@ async function writeUnderFaults(
     await inject(fault, { cluster, workload, backups, random });
     report.count("faults", fault);
   };
-  const dealt = round.faults.filter((fault) => fault !== "clock-jump");
+  const dealt = round.faults.filter((fault) => fault !== "clock-jump" && fault !== "replace");
   const deck = new Deck(dealt, new Random(seed, "faults"));
   const end = performance.now() + round.options.roundSeconds * 1000;
   const isOver = (): boolean => signal.aborted || (performance.now() > end && deck.hasDealtAll);
@@ -97,6 +97,7 @@ async function writeUnderFaults(
   }
   await faults.ended();
   try {
+    if (round.faults.includes("replace") && !signal.aborted) await happen("replace", new Random(seed, "replace"));
     // The last restore, too, must meet writers.
     await sleep(2000);
     // Last, because a restore to a time cannot be judged once timestamps are hours off.
