@@ -228,8 +228,25 @@ it("a group whose decision never comes does not block the device", () =>
     const page = await openJobs(await site.open("ann"));
     await type(page, "undecided", ["text"]);
     await page.jobs.put({ id: "a", state: "open" });
-    await sleep(11_000);
+    // The database behind `decide` may only be restarting.
+    await sleep(45_000);
+    expect((await data([])).jobs).toEqual({});
+    await sleep(20_000);
     expect((await data([])).jobs).toEqual({ a: "open" });
+  }));
+
+it("a decision that hangs does not cost the other reports of a backlog their order", () =>
+  onSite(async (site) => {
+    const data = await serveJobs(site);
+    site.isOffline = true;
+    const page = await openJobs(await site.open("ann"));
+    const ids = ["a", "b", "c", "d"];
+    for (const id of ids) await page.jobs.put({ id, state: "open" });
+    for (const id of ids) await type(page, id, ["text"], () => page.jobs.put({ id, state: "closed" }));
+    await type(page, "undecided", ["text"]);
+    await page.node.connect(SERVER);
+    await sleep(120_000);
+    expect((await data(ids)).reports).toEqual(ids.map(() => "text"));
   }));
 
 it("a checked row passes a large write that only a rule covers", () =>

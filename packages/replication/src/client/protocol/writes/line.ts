@@ -11,6 +11,9 @@ import { type Uploads, WINDOW_RUNS } from "./uploads.ts";
 /** A write without a mark has this place plus its Unix time, so it precedes all others. */
 const UNMARKED = -(2 ** 50);
 
+/** A direct edit of a document gets its time when its tick ends, and so after the rows that have followed it. */
+const TICK_MS_MAX = 1000;
+
 /** An unconfirmed run. Without one, an owed epoch, or a journal that is still unread. */
 export interface Entry {
   readonly group: Group;
@@ -85,12 +88,17 @@ export class Line {
       if (!this.#places.has(run) && uploads.isWaiting(group, run))
         run = unconfirmed.replace(index, this.#divide(group, run, divides));
       const place = this.placeOf(group, run);
-      // Times do not order the writes of one millisecond, so the one that needs the others goes last.
-      const delay = place < 0 && this.#environment.wasEarly(group, run) ? 0.5 : 0;
+      const delay = place < 0 ? this.#delayOf(group, run) : 0;
       entries.push({ group, run, place: place + delay, isStuck: isStuck || uploads.bundles.isTied(group, run) });
       if (index >= WINDOW_RUNS && !uploads.wasSent(group, run)) break;
     }
     return entries;
+  }
+
+  /** Times do not order the unmarked writes of one tick, so the one that needs the others goes last. */
+  #delayOf(group: Group, run: Run): number {
+    if (this.#environment.wasEarly(group, run)) return 0.5;
+    return group.engine?.isDocument === true ? -TICK_MS_MAX : 0;
   }
 
   #divide(group: Group, whole: Run, divides: boolean): Run[] {

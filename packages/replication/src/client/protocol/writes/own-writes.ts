@@ -178,6 +178,7 @@ export class OwnWrites {
       isStuck: (group) => this.#isStuck(group),
       isUndecided: (group) =>
         this.isLacking(group) || !(answers.levels.has(group.key) || answers.isPostponed(group.key)),
+      isAsking: ({ group, run }) => !answers.levels.has(group.key) || !run || !uploads.isAnswered(group),
       isBusy: ({ group, run }) =>
         records.of(group).plan !== undefined ||
         (!!run && uploads.isUnderWay(group, run) && !uploads.attemptOf(run)?.isRepeated),
