@@ -110,3 +110,47 @@ test("a server syncs an unloaded group before it confirms a write to a client wi
   await expect.poll(() => calls.some(([, message]) => message.kind === "ack" && message.durable)).toBe(true);
   expect(await countAfterPowerCut(disk)).toBe(1);
 });
+
+async function startWriter(grove: Grove, disk: SimulatedDisk, roster: string[], options = {}) {
+  const rosters = { counters: roster };
+  if (roster.includes("b")) await grove.start("b", [], { storage: new SimulatedDisk().backend(), rosters });
+  const node = await grove.start("a", roster.slice(1, 2), { storage: disk.backend(), rosters, ...options });
+  await node.caughtUp();
+  const counter = await node.open(ID, gCounter);
+  await node.sync();
+  return counter;
+}
+
+test.for([
+  { replicas: 1, roster: ["a", "b"], publish: "after-commit" },
+  { replicas: 1, roster: ["a", "b"], publish: "at-once" },
+  { replicas: "majority", roster: ["a", "b", "c"], publish: "after-commit" },
+  { replicas: "all", roster: ["a"], publish: "after-commit" },
+] as const)(
+  "replicas: $replicas is not reached if the writer's own commit fails, publishing $publish",
+  async ({ replicas, roster, publish }) => {
+    await using grove = new Grove();
+    const disk = new SimulatedDisk();
+    const counter = await startWriter(grove, disk, [...roster], { publish });
+    disk.faults.fail = () => new Error("the disk is full");
+    const write = counter.mutate((c) => c.increment(1), { ack: { replicas, durable: true } });
+    const outcome = await write.then(
+      () => "acknowledged",
+      (error) => (error as { code: string }).code,
+    );
+    disk.faults.fail = undefined;
+    expect(outcome).toBe("APPLIED_NOT_DURABLE");
+  },
+);
+
+test.for([
+  { replicas: "majority", roster: ["a", "b", "c"] },
+  { replicas: "all", roster: ["a", "b"] },
+  { replicas: "majority", roster: ["a"] },
+] as const)("a durable $replicas of $roster includes the writer's stable storage", async ({ replicas, roster }) => {
+  await using grove = new Grove();
+  const disk = new SimulatedDisk();
+  const counter = await startWriter(grove, disk, [...roster]);
+  await counter.mutate((c) => c.increment(1), { ack: { replicas, durable: true } });
+  expect(await countAfterPowerCut(disk)).toBe(1);
+});

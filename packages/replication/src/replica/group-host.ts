@@ -298,24 +298,37 @@ export class GroupHost {
     return ticket === 0 ? undefined : new CommitAcknowledgement(this.#core.pipeline, ticket, signal);
   }
 
-  /** Waits for the peers that `options` ask for to have an own event, or with `isPast` any event and all before it. */
+  /** Waits for this member and the peers that `options` ask for to have an own event, or with `isPast` any event and all before it. */
   async acknowledgeAgain(event: Issued, { ack, timeoutMs, signal }: MutateOptions, isPast = false): Promise<void> {
     if (typeof ack !== "object") return;
     const peers = this.#peerLevel(ack);
-    if (peers.replicas === 0) return;
+    const own = this.#ownCopy(peers, signal);
+    if (peers.replicas === 0) return void (await own?.wait());
     const limitMs = checkTimeout(timeoutMs);
     let handle: AckHandle | undefined;
     await waitFor({
       environment: this.environment,
       timeoutMs: limitMs,
       signal,
-      begin: (done) => {
-        const asked = this.#core[isPast ? "expectPast" : "expectAcks"](this.#group, peers, done, event);
+      begin: (end) => {
+        const stored = own?.wait().catch(end);
+        const answered = (refusal?: Error): void => (refusal || !stored ? end(refusal) : void stored.then(() => end()));
+        const asked = this.#core[isPast ? "expectPast" : "expectAcks"](this.#group, peers, answered, event);
         handle = asked;
         return () => asked.cancel();
       },
       late: () => timedOut(peers, limitMs, handle),
     });
+  }
+
+  /**
+   * A member counts for a quorum beside its peers. Their answers do not show that it has stored the write, because events also leave
+   * before a commit or after a failed one. A client is no replica.
+   */
+  #ownCopy({ durable, among }: PeerAckLevel, signal: AbortSignal | undefined): Acknowledgement | undefined {
+    if (this.provisional !== undefined || !this.#keepsJournal()) return undefined;
+    const syncs = durable && among !== undefined && this.environment.storageOf(this.#group).sync;
+    return this.committed(syncs, signal);
   }
 
   /** Which peers a level waits for. Throws `ACK_UNAVAILABLE`, or `NO_MEMBERSHIP` where it needs a roster. */

@@ -13,8 +13,8 @@ import { replicaToken } from "./session-token.ts";
  * - `memory`: nothing, it is applied;
  * - `log`: it is in this node's journal, and survives the process;
  * - `sync`: it is on this node's stable storage, and survives a power cut;
- * - `{ replicas }`: that many distinct peers that this node is linked to have applied it, with `durable` also synced it;
- *   under a roster also `"majority"` (of all members, this node included) and `"all"`.
+ * - `{ replicas }`: that many distinct peers that this node is linked to have applied it, with `durable` also synced it,
+ *   and a member has it in its own journal; under a roster also `"majority"` (of all members, this node included) and `"all"`.
  *
  * A write that changes nothing waits until all that its group holds has reached the level.
  */
@@ -132,6 +132,7 @@ export function timedOut(
   const wanted = `${level.replicas} ${level.durable ? "durable " : ""}${noun}`;
   const undurable = handle?.undurable() ?? [];
   const others = undurable.length === 0 ? "" : `; applied, but not on stable storage, at ${undurable.join(", ")}`;
-  const message = `${wanted} wanted within ${timeoutMs} ms, ${whoAnswered(handle)}${others}; the write stays applied`;
+  const own = (handle?.answered().length ?? 0) < level.replicas ? "" : "; this node's storage has not responded";
+  const message = `${wanted} wanted within ${timeoutMs} ms, ${whoAnswered(handle)}${others}${own}; the write stays applied`;
   return new ReplicationError("TIMEOUT", message);
 }
