@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { createClient } from "../create-client.ts";
 import { createNode } from "../create-node.ts";
 import { createMemoryNetwork } from "../memory/memory-transport.ts";
@@ -81,6 +81,23 @@ test("members that start a cluster together catch up with each other", async () 
   await Promise.all(nodes.map((node, at) => node.connect(`memory:/${"bca"[at]}`)));
   await Promise.all(nodes.map((node) => node.caughtUp()));
   expect(nodes.map((node) => [node.phase, filled(node)])).toEqual(nodes.map(() => ["member", 3]));
+});
+
+test("a founder's groups are on stable storage before its phase, also if its peer was empty at first", async () => {
+  await using grove = new Grove();
+  const options = on();
+  const a = await grove.start("a", [], options);
+  await put(a, "x");
+  vi.spyOn(options.storage, "sync").mockRejectedValue(new Error("the sync failed"));
+  await grove.start("b", ["a"]);
+  await expect.poll(() => a.phase).toBe("member");
+  const storedPhase = async () => {
+    await a.caughtUp();
+    return JSON.parse(new TextDecoder().decode(await options.storage.readSecret("first-copy"))).phase;
+  };
+  const unsynced = await storedPhase();
+  vi.restoreAllMocks();
+  expect([unsynced, await storedPhase()]).toEqual(["new", "member"]);
 });
 
 test("a member that selects catches up with its selection", async () => {

@@ -82,8 +82,6 @@ export class Membership {
   #stored: StoredPhase | undefined;
   #isReading = true;
   #isCompleting = false;
-  /** Whether a peer had groups when it linked, which even a founder fetches. */
-  #hasFoundGroups = false;
 
   constructor(environment: MembershipEnvironment) {
     const { core } = environment;
@@ -173,7 +171,6 @@ export class Membership {
   onStatus(peer: Peer, status: Status): void {
     if (this.#effects === undefined || peer.hello === undefined) return;
     const isStranger = this.#strangers.delete(peer);
-    this.#hasFoundGroups ||= peer.status === undefined && status.domains.some(([, groups]) => groups > 0);
     this.survey.onStatus(peer, status);
     // Two replacements that start together may meet each other before they meet their cluster.
     const mayHaveErred = this.#joining === "member" && this.wasNeverLinked && this.approach === "dials";
@@ -242,7 +239,7 @@ export class Membership {
     const { groups, sources } = phase === "copying" ? this.#copy.record() : { groups: 0, sources: [] };
     if (phase === former?.phase && groups === former.groups && sources.length === former.sources.length) return;
     this.#stored = { phase, groups, sources };
-    effects.savePhase(this.#stored, phase === "member" && (former?.phase === "copying" || this.#hasFoundGroups));
+    effects.savePhase(this.#stored, phase === "member" && this.#environment.core.groups.size > 0);
   }
 
   #status(): Omit<Status, "kind" | "isQuestion" | "domains"> {
