@@ -127,6 +127,26 @@ it("a backlog that changes between two checked tables takes a few round trips", 
     expect((await data([])).findings).toHaveLength(100);
   }));
 
+it("a backlog that is longer than the sender looks ahead keeps its order", () =>
+  onSite(async (site) => {
+    const data = await serveJobs(site);
+    site.isOffline = true;
+    const { node, jobs, findings } = await openJobs(await site.open("ann"));
+    for (let id = 0; id < 800; id++) {
+      jobs.put({ id: String(id), state: "open" });
+      findings.put({ id, job: String(id) });
+      await jobs.put({ id: String(id), state: "closed" });
+    }
+    for (const id of ["a", "b"]) {
+      await jobs.put({ id, state: "open" });
+      await type({ node, jobs, findings }, id, ["x", "y", "z"], () => jobs.put({ id, state: "closed" }));
+    }
+    await node.connect(SERVER);
+    expect(await site.rest()).toBe(true);
+    const found = await data(["a", "b"]);
+    expect([found.findings.length, found.reports]).toEqual([800, ["xyz", "xyz"]]);
+  }));
+
 it("a write behind a refused one is not overtaken while it is rebased", () =>
   onSite(async (site) => {
     const data = await serveJobs(site);

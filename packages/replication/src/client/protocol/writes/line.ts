@@ -21,6 +21,8 @@ export interface Entry {
   place: number;
   /** Later entries do not wait for it. */
   isStuck: boolean;
+  /** Its group has further runs, which lie beyond the horizon. */
+  readonly hidesMore?: boolean;
 }
 
 export interface LineEnvironment {
@@ -51,9 +53,12 @@ export class Line {
     return this.#core.sequence.placeOf(key, write) ?? UNMARKED + unixMs(write.time);
   }
 
-  /** `divides`: a run is divided where the device has written to another group in between. */
-  of(groups: readonly Group[], divides: boolean): Entry[] {
-    const entries = groups.flatMap((group) => this.#entriesOf(group, divides));
+  /**
+   * @param divides whether a run is divided where the device has written to another group in between
+   * @param horizon beyond this place, only the first unsent run of each group is listed
+   */
+  of(groups: readonly Group[], divides: boolean, horizon: number): Entry[] {
+    const entries = groups.flatMap((group) => this.#entriesOf(group, divides, horizon));
     const transactions = entries.map(
       ({ group, run }) => run && this.#environment.uploads.bundles.noteOf(group, run)?.parts?.[0]?.join(),
     );
@@ -72,8 +77,8 @@ export class Line {
     return entries.sort((a, b) => a.place - b.place);
   }
 
-  /** Up to the first unsent run behind the window, for which all later places wait. */
-  #entriesOf(group: Group, divides: boolean): Entry[] {
+  /** Up to the first unsent run behind the window or the horizon, for which all later places wait. */
+  #entriesOf(group: Group, divides: boolean, horizon: number): Entry[] {
     const { epochs, uploads } = this.#environment;
     const isStuck = this.#environment.isStuck(group);
     if (group.hasJournalTail) return [{ group, place: UNMARKED, isStuck }];
@@ -89,8 +94,11 @@ export class Line {
         run = unconfirmed.replace(index, this.#divide(group, run, divides));
       const place = this.placeOf(group, run);
       const delay = place < 0 ? this.#delayOf(group, run) : 0;
-      entries.push({ group, run, place: place + delay, isStuck: isStuck || uploads.bundles.isTied(group, run) });
-      if (index >= WINDOW_RUNS && !uploads.wasSent(group, run)) break;
+      const isLast = (index >= WINDOW_RUNS || place > horizon) && !uploads.wasSent(group, run);
+      const hidesMore = isLast && place > horizon && index + 1 < unconfirmed.runs.length;
+      const isTied = uploads.bundles.isTied(group, run);
+      entries.push({ group, run, place: place + delay, isStuck: isStuck || isTied, hidesMore });
+      if (isLast) break;
     }
     return entries;
   }

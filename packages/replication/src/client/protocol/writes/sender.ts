@@ -19,6 +19,8 @@ export interface SenderEnvironment extends Omit<LineEnvironment, "wasEarly">, St
 const AHEAD_MIN = 8;
 /** In order, each refusal costs a rebase. Beyond so many, a backlog within one domain goes group by group; see `ClientChecks.lookAhead`. */
 const REFUSALS_MAX = 16;
+/** The line is listed so many places beyond the one that waits. Listing all of a backlog in each tick would take quadratic time. */
+const SIGHT = 500;
 
 export class Sender {
   declare readonly line: Line;
@@ -32,6 +34,7 @@ export class Sender {
   readonly #withheld = new Set<Group>();
   #aheadMax = Infinity;
   #refusals = 0;
+  #horizon = 0;
 
   constructor(core: ClientCore, environment: SenderEnvironment) {
     this.#core = core;
@@ -52,6 +55,7 @@ export class Sender {
     this.#released = new WeakMap();
     this.#stalls.groups.clear();
     this.#aheadMax = Infinity;
+    this.#horizon = SIGHT;
   }
 
   add(group: Group): void {
@@ -110,9 +114,9 @@ export class Sender {
     for (const group of uploads.due) uploads.prepare(group);
     const groups = [...this.#groups].filter((group) => this.#keeps(group));
     const isJudged = groups.length > 1 && groups.some(({ key }) => !answers.isUnconditional(key));
-    const entries = this.line.of(groups, isJudged);
-    if (this.#refusals > REFUSALS_MAX && groups.every(({ domain }) => domain === groups[0]?.domain))
-      for (const entry of entries) entry.place = 0;
+    const isUnordered = this.#refusals > REFUSALS_MAX && groups.every(({ domain }) => domain === groups[0]?.domain);
+    const entries = this.line.of(groups, isJudged, isUnordered ? Infinity : this.#horizon);
+    if (isUnordered) for (const entry of entries) entry.place = 0;
     const front = entries.find(({ isStuck }) => !isStuck);
     const heads = new Map(entries.toReversed().map(({ group, place }) => [group.key, place]));
     const isDue = (key: string): boolean => (heads.get(key) ?? -Infinity) <= (front?.place ?? Infinity);
@@ -123,6 +127,9 @@ export class Sender {
       this.#environment.ask(server, group);
     }
     const waiting = this.#send(server, isJudged ? entries : entries.filter(({ run }) => run));
+    const [reached = 0, horizon] = [waiting[0]?.place, this.#horizon];
+    this.#horizon = Math.max(horizon, reached + SIGHT);
+    if (reached > horizon && entries.some(({ hidesMore }) => hidesMore)) return this.flush(server);
     uploads.flushed(server, waiting);
     this.#stalls.watch(server, entries, this.#core.now());
     // Opening a group passes what a write would pass.
@@ -130,7 +137,7 @@ export class Sender {
     answers.review(server, (key, asked) => (heads.has(key) ? isDue(key) : asked <= (opensUpTo ?? Infinity)));
   }
 
-  /** Sends place after place, until one cannot leave. Returns the entries from there on. */
+  /** Sends place after place, until one cannot leave or is not listed in full. Returns the entries from there on. */
   #send(server: Peer, entries: readonly Entry[]): readonly Entry[] {
     const { uploads } = this.#environment;
     /** The groups with unconfirmed runs so far, and the last of these runs that must not be passed. */
@@ -141,7 +148,8 @@ export class Sender {
       const place = entries.slice(start, end);
       this.#sendPlace(server, place, earlier, previous);
       for (const entry of place) {
-        const { group, run, isStuck } = entry;
+        const { group, run, isStuck, hidesMore } = entry;
+        if (hidesMore && run && uploads.wasSent(group, run)) return entries.slice(start);
         if (isStuck) continue;
         earlier.add(group);
         if (this.#mayBePassed(server, group)) continue;
