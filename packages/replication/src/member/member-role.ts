@@ -201,7 +201,7 @@ export class MemberRole extends LocalRole {
     }
   }
 
-  /** An ephemeral member has no later run that could mend a wrong assumption. */
+  /** An ephemeral member has no later run in which it could correct a wrong assumption. */
   async #askOnceLinked(key: string, typeName: string, signal: AbortSignal | undefined): Promise<boolean> {
     const { absent } = this.#services;
     await absent?.firstLink(signal);

@@ -169,7 +169,7 @@ function* members(facts: Facts): Generator<Result> {
   const absent = facts.members.filter(isMissing);
   if (facts.removal !== undefined)
     return yield error(facts.removal, 'Run "coppice members" on another node. Add this one there again, or stop it.');
-  // A removed node is told only by a member that it reaches.
+  // A node learns of its removal only when it connects to a member.
   if (absent.length > 1 && absent.length === facts.members.length - 1) {
     yield error(
       "this node reaches no other member, so what is written here stays here",

@@ -26,7 +26,7 @@ import { type TlsOptions, createApp, replaceCertificate } from "./server/app.ts"
 import type { RouteContext } from "./groups/context.ts";
 import { type HttpLimits, checkLimits } from "./server/limits.ts";
 import { Readiness } from "./server/readiness.ts";
-import { endStreamsAtRemoval } from "./server/removal.ts";
+import { turnAwayAtRemoval } from "./server/removal.ts";
 import { ConcurrencyLimit } from "./server/concurrency-limit.ts";
 import { addFleetGuard } from "./server/fleet-guard.ts";
 import { feedMetrics } from "./server/feed-metrics.ts";
@@ -393,7 +393,7 @@ function addReadiness(
     done();
   });
   app.addHook("onClose", async () => readiness.catchUp.close());
-  if (members !== undefined) endStreamsAtRemoval(app, node);
+  if (members !== undefined) turnAwayAtRemoval(app, node);
   return readiness;
 }
 

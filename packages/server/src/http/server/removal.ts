@@ -1,16 +1,18 @@
-// Sends the watchers and editors of a removed daemon to another node, because no further change reaches this one.
+// Sends the watchers and editors of a removed daemon to another node, because no further change reaches this one. It also refuses
+// new invites, because their holders would join only this node.
 import type { Socket } from "node:net";
 import type { Node } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
 import type { FastifyInstance } from "fastify";
 
-export function endStreamsAtRemoval(app: FastifyInstance, node: Node): void {
+export function turnAwayAtRemoval(app: FastifyInstance, node: Node): void {
   const internals = new NodeInternals(node);
   const sockets = new Set<Socket>();
-  app.addHook("preHandler", ({ headers, routeOptions, raw: { socket } }, _reply, done) => {
-    if (headers.upgrade?.toLowerCase() !== "websocket" && !/\/watch(es)?$/.test(routeOptions.url ?? "")) return done();
+  app.addHook("preHandler", ({ headers, method, routeOptions, raw: { socket } }, _reply, done) => {
+    const isStream = headers.upgrade?.toLowerCase() === "websocket" || /\/watch(es)?$/.test(routeOptions.url ?? "");
+    if (!isStream && !(method === "POST" && routeOptions.url === "/v1/invites")) return done();
     if (internals.membership.phase === "removed") return done(internals.membership.refusal());
-    if (!sockets.has(socket)) sockets.add(socket.once("close", () => sockets.delete(socket)));
+    if (isStream && !sockets.has(socket)) sockets.add(socket.once("close", () => sockets.delete(socket)));
     done();
   });
   const stop = internals.onNotice(({ code }) => {
