@@ -55,6 +55,7 @@ const RARE: readonly Message[] = [
     storage: "sound",
     expected: 300,
     hops: 1,
+    successors: ["b"],
     members: 3,
     domains: [["orders", 77]],
   },

@@ -187,6 +187,7 @@ export class MemberProtocol implements CoreRole {
     const { core, self, rosters, antiEntropy, table } = this.#environment;
     return new Membership({
       core,
+      linksOf: (peer) => this.neighbours.linksOf(peer, core.now()),
       self,
       rosters,
       sectionsOf: (peer, named) => antiEntropy.sections.of(peer, named),

@@ -67,7 +67,7 @@ function obstacleOf({ role: { driver, waits }, members: { membership } }: NodeSe
   const isCopying = membership.joining === "copying";
   if (isCopying) driver.core.pipeline.check();
   else if (survey.hasWholeSource) return undefined;
-  const absent = membership.absent();
+  const absent = [...new Set([...membership.absent(), ...membership.absentSources()])];
   const remedy = "start the other members, or call forgetMember for those that are lost";
   if (absent.length > 0) return `it waits for ${absent.join(", ")}, which cannot be reached or cannot store; ${remedy}`;
   if (sources.length > 0) return `its peers have not completed their own first copy; ${remedy}`;

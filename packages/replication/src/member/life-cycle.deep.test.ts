@@ -74,6 +74,19 @@ test.for(["returns", "is forgotten"])("a chain of copying members waits until it
   expect(filled(d)).toBe(what === "returns" ? 3 : 0);
 });
 
+test("own groups do not complete a first copy whose source has left without having all", async () => {
+  await using grove = new Grove();
+  const { disks, b } = await interruptedCopy(grove);
+  const c = await grove.start("c", ["b"]);
+  await expect.poll(() => c.phase).toBe("copying");
+  for (const id of ["p", "q", "r"]) await put(c, id);
+  await b.leave();
+  await expect.poll(() => c.peers()).toEqual([]);
+  await expect(c.caughtUp({ timeoutMs: 200 })).rejects.toThrow("it waits for a");
+  await Promise.all([c.caughtUp(), grove.start("a", ["c"], on(disks.a))]);
+  expect(filled(c)).toBe(6);
+});
+
 test("members that start a cluster together catch up with each other", async () => {
   await using grove = new Grove();
   const nodes = await Promise.all(["a", "b", "c"].map((name) => grove.start(name)));

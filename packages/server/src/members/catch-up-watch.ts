@@ -54,7 +54,7 @@ export class CatchUpWatch {
     if (this.#node.isCopying()) {
       // The phase alone decides when this wait ends.
       this.#reason = undefined;
-      return describeFirstCopy(membership.lacking(), membership.survey.isLevel);
+      return describeFirstCopy(membership.lacking(), membership.survey.isLevel, membership.absentSources());
     }
     if (this.#isDone || (peers > 0 && membership.survey.isLevel)) {
       this.#isDone = true;
@@ -83,7 +83,9 @@ export class CatchUpWatch {
   }
 }
 
-function describeFirstCopy(lacking: number, isStuck: boolean): string {
-  if (isStuck) return "the node's first copy is incomplete; start the other members, or remove those that are lost";
+function describeFirstCopy(lacking: number, isStuck: boolean, absent: readonly string[]): string {
+  const names = absent.length > 0 ? `; it waits for ${absent.join(", ")}` : "";
+  if (isStuck)
+    return `the node's first copy is incomplete; start the other members, or remove those that are lost${names}`;
   return `the node is catching up for the first time${lacking > 0 ? `; groups to go: ${lacking}` : ""}`;
 }

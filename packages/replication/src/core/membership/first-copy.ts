@@ -11,10 +11,17 @@ const FAR_MORE = 2;
 /** Longer than any chain of members that copy from each other. */
 const HOPS_MAX = 16;
 
+export interface CopyEnvironment {
+  readonly core: CoreEnvironment;
+  readonly self: PeerId;
+  /** See `Neighbours.linksOf`. */
+  linksOf(peer: Peer): ReadonlySet<PeerId>;
+}
+
 export interface StoredCopy {
   /** The most groups that a peer has reported. */
   readonly groups: number;
-  /** The peers that were linked during the copy. */
+  /** The peers that were linked during the copy, and the successors of those that have left. */
   readonly sources: readonly PeerId[];
 }
 
@@ -23,14 +30,16 @@ export interface StoredCopy {
  * absent. A lost link or a restart does not change that.
  */
 export class FirstCopy {
+  readonly #environment: CopyEnvironment;
   readonly #core: CoreEnvironment;
   readonly #survey: Survey;
   readonly #known: KnownMembers;
   readonly #sources = new Set<PeerId>();
   #groups = 0;
 
-  constructor(core: CoreEnvironment, survey: Survey, known: KnownMembers) {
-    this.#core = core;
+  constructor(environment: CopyEnvironment, survey: Survey, known: KnownMembers) {
+    this.#environment = environment;
+    this.#core = environment.core;
     this.#survey = survey;
     this.#known = known;
   }
@@ -68,6 +77,9 @@ export class FirstCopy {
       const groups = groupsOf(peer);
       if (groups > 0) this.#sources.add(peer.id);
       this.#groups = Math.max(this.#groups, groups);
+      // Having as many groups as a source that has left proves nothing, because own writes create groups, too.
+      if (groups > 0 && this.#known.hasLeft(peer.id))
+        for (const id of peer.status?.successors ?? []) if (id !== this.#environment.self) this.#sources.add(id);
     }
     if (this.#core.storage.failure !== undefined) return false;
     // The heir of a member cannot wait for its other peers, because its source is about to go.
@@ -83,10 +95,19 @@ export class FirstCopy {
    */
   hops(): number {
     const linked = this.#survey.sources();
-    const isAwaited = (id: PeerId): boolean => !linked.some((peer) => peer.id === id) && !this.#isExcused(id);
-    if (!this.#survey.isLevel || [...this.#sources].some(isAwaited)) return 1;
+    if (!this.#survey.isLevel || this.absentSources().length > 0) return 1;
     const joining = linked.flatMap(({ status }) => (status === undefined || status.phase === "member" ? [] : status));
     return Math.min(HOPS_MAX, ...joining.map(({ hops }) => hops + 1));
+  }
+
+  /** The sources that cannot store, or are linked neither to this member nor to a peer that copies and so passes their groups on. */
+  absentSources(): PeerId[] {
+    const linked = this.#survey.sources();
+    const isPresent = (id: PeerId): boolean =>
+      this.#core.peers.members.has(id)
+        ? linked.some((peer) => peer.id === id)
+        : linked.some((peer) => peer.status?.phase === "copying" && this.#environment.linksOf(peer).has(id));
+    return [...this.#sources].filter((id) => !isPresent(id) && !this.#isExcused(id));
   }
 
   /** Only an operator declares data lost. A source that has left, or is ephemeral, has given its groups to other members. */

@@ -17,7 +17,7 @@ import type { PeerId } from "../../transport.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { Approach, JoiningPhase, StandingsMessage, Status } from "../wire/messages.ts";
 import { DepartedPeers } from "./departed-peers.ts";
-import { FirstCopy, type StoredCopy } from "./first-copy.ts";
+import { type CopyEnvironment, FirstCopy, type StoredCopy } from "./first-copy.ts";
 import { KnownMembers } from "./known-members.ts";
 import { Standings, type StandingsEffects, type StoredStandings } from "./standings.ts";
 import { StatusExchange } from "./status-exchange.ts";
@@ -33,8 +33,7 @@ export interface StoredPhase extends StoredCopy {
   readonly phase: JoiningPhase;
 }
 
-export interface MembershipEnvironment extends SurveyEnvironment {
-  readonly self: PeerId;
+export interface MembershipEnvironment extends SurveyEnvironment, CopyEnvironment {
   readonly rosters: ReadonlyMap<string, readonly PeerId[]>;
   /** Whether journals are being read whose events are in no digest yet. */
   isReading(): boolean;
@@ -89,7 +88,7 @@ export class Membership {
     this.known = new KnownMembers(core);
     this.survey = new Survey(environment);
     this.departed = new DepartedPeers(core, this.known);
-    this.#copy = new FirstCopy(core, this.survey, this.known);
+    this.#copy = new FirstCopy(environment, this.survey, this.known);
     this.#exchange = new StatusExchange(core, () => this.#status());
   }
 
@@ -135,6 +134,7 @@ export class Membership {
   /** Takes a step of leaving. Without one, the member stays. After `left`, the process must never write again. */
   depart(step: "leaving" | "retiring" | "left" | undefined): void {
     this.#departure = step;
+    this.#exchange.tellChange();
     this.standings?.announce();
   }
 
@@ -144,6 +144,11 @@ export class Membership {
     const all = new Set([...this.known.ids, ...[...rosters.values()].flat()]);
     const isPresent = (id: PeerId): boolean => core.peers.members.get(id)?.canStore === true;
     return [...all].filter((id) => id !== self && !isPresent(id) && this.known.isLasting(id));
+  }
+
+  /** Whom its first copy waits for. This node need not have met them. */
+  absentSources(): PeerId[] {
+    return this.#joining === "copying" ? this.#copy.absentSources() : [];
   }
 
   /** How many groups it has yet to fetch, at least. */
@@ -253,6 +258,12 @@ export class Membership {
       expected: isCopying ? this.#copy.record().groups : 0,
       hops: isCopying && !this.#isCompleting ? this.#copy.hops() : 0,
       members: this.known.lasting().length + Number(!this.isEphemeral),
+      successors: this.#departure === undefined ? [] : this.#successors(),
     };
+  }
+
+  #successors(): PeerId[] {
+    const sources = this.#joining === "copying" ? this.#copy.record().sources : [];
+    return [...new Set([...this.known.lasting(), ...sources])].filter((id) => !this.known.isRetired(id));
   }
 }

@@ -63,6 +63,9 @@ export class Survey {
     // A founder that knows only this member has fetched nothing that is missing here.
     const hadSources = former?.phase === "copying" || (former?.phase === "new" && status.members > 2);
     const hasGained = former?.storage !== status.storage || (status.phase === "member" && hadSources);
+    // The first status was sent before this side had the link, so a domain that it shows as empty may have groups by then.
+    if (!hasGained && !progress.hasSums)
+      for (const [name, groups] of status.domains) if (groups > 0) progress.filled(name);
     if (!hasGained || peer.isPartial) return;
     this.#fetched.delete(peer);
     // A comparison alone would not do: its first message omits the domains whose journals are still being read.

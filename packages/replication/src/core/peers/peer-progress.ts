@@ -45,6 +45,12 @@ export class PeerProgress {
     this.of(name).isCompared = theirs === 0;
   }
 
+  /** The peer has groups in a section, which it may have announced as empty. */
+  filled(name: string): void {
+    const section = this.#sections.get(name);
+    if (section?.reported === 0) section.isCompared = false;
+  }
+
   equalSums(): Map<string, Digest> {
     return new Map(
       [...this.#sections].flatMap(([name, { equalSum }]) => (equalSum ? [[name, equalSum] as const] : [])),

@@ -219,7 +219,8 @@ function writeMembers(writer: Writer, members: readonly Member[]): void {
   }
 }
 
-function writeStatus(writer: Writer, { isQuestion, phase, storage, expected, hops, members, domains }: Status): void {
+function writeStatus(writer: Writer, status: Status): void {
+  const { isQuestion, phase, storage, expected, hops, members, domains, successors } = status;
   writer.byte(Number(isQuestion));
   writer.byte(JOINING_PHASES.indexOf(phase));
   writer.byte(STORAGE_STATES.indexOf(storage));
@@ -228,6 +229,7 @@ function writeStatus(writer: Writer, { isQuestion, phase, storage, expected, hop
     writer.string(name);
     writer.uint(groups);
   }
+  writeStrings(writer, successors);
 }
 
 function readStatus(reader: Reader): Status {
@@ -240,6 +242,7 @@ function readStatus(reader: Reader): Status {
     hops: reader.uint(),
     members: reader.uint(),
     domains: readMany(reader, 2, () => [readDomain(reader), reader.uint()] as const),
+    successors: readStrings(reader),
   };
 }
 

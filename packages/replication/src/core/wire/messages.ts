@@ -46,7 +46,7 @@
  * | 37   | outside   | byte (`APPROACHES`): the sender has deleted groups before it joined (`outside-deletions.ts`) |
  * | 38   | objection | byte overruled, group, vector: this content stays; if overruled, this later epoch counts    |
  * | 39   | standings | byte reply, byte transient, uint n, n * (string peer, uint serial, byte state, byte ephemeral, strings processes) |
- * | 40   | status    | byte question, byte phase, byte storage, uint expected, uint hops, uint members, uint n, n * (string domain, uint groups) |
+ * | 40   | status    | byte question, byte phase, byte storage, uint expected, uint hops, uint members, uint n, n * (string domain, uint groups), uint n, n * string successor |
  *
  * Between members with the feature `sparse-relay`, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
  * With the feature `leases`, a client's `presence` and `broadcast` may end with an empty `via` and `byte delay` (`DELAYS`).
@@ -346,6 +346,8 @@ export interface Status {
   /** How many lasting members it knows, including itself. */
   readonly members: number;
   readonly domains: readonly (readonly [name: string, groups: number])[];
+  /** Of a member that is leaving: the others that have its groups, or from which it was still copying. */
+  readonly successors: readonly PeerId[];
 }
 
 /** A question at which point of a group's history the receiver is, or the answer: its frontier. */
