@@ -65,7 +65,10 @@ async function attempt(services: NodeServices, standings: Standings, context: Le
       const peers = await handOver(services, context);
       membership.depart("left");
       const outdated = await retire(driver, standings);
-      if (membership.isEphemeral || round === ROUNDS_MAX || ![...links].some(isInDoubt)) return { peers, outdated };
+      if (round < ROUNDS_MAX && [...links].some(isInDoubt)) continue;
+      // An ephemeral member needs no confirmation, but a link can outlast a peer that has lost its power.
+      if (standings.confirmed.size === 0 && peers > outdated.length) await handOver(services, context);
+      return { peers, outdated };
     }
   } finally {
     stopNoting();

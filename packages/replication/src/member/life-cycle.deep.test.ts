@@ -254,6 +254,26 @@ test("ephemeral servers confirm a client's write only once a lasting member has 
   await Promise.all([grove.stop("one"), grove.stop("two"), clock.advance(1000)]);
 });
 
+test("a job delivers again to a member that loses its power before it has synced", async () => {
+  await using grove = new Grove();
+  const disk = new SimulatedDisk();
+  await grove.start("a", [], on(disk));
+  const job = await grove.start("job", ["a"], { ephemeral: true });
+  await job.caughtUp();
+  const before = disk.afterPowerCut();
+  disk.faults.fail = (operation) => (operation === "sync" ? new Error("no power") : undefined);
+  await put(job, "x");
+  const closing = grove.stop("job");
+  await expect.poll(() => job.phase).toBe("left");
+  grove.network.reset("a", "job");
+  await grove.stop("a").catch(() => {});
+  // The retirement passes at once, while a group would still be on its way.
+  grove.network.setFaults({ delayMs: [100, 100] });
+  const a = await grove.start("a", ["job"], on(before));
+  await closing;
+  expect(filled(a)).toBe(1);
+});
+
 test("a job that reuses its storage still asks before it acts", async () => {
   await using grove = new Grove();
   const [a, disk] = [await grove.start("a"), new SimulatedDisk()];
