@@ -1,5 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
+import { Channel } from "./channel.ts";
 import { Lab } from "./lab.test-support.ts";
+import { FrameType, HEADER_BYTES } from "./wire.ts";
 
 const lab = new Lab();
 afterEach(() => lab.close().finally(() => vi.restoreAllMocks()));
@@ -24,4 +26,23 @@ test("a receiver that uses up its turn with every frame keeps the sender waiting
   }
   expect([a.count("down"), mostInFlight * bytes < 4 * 1024 * 1024]).toEqual([0, true]);
   await b.until("all frames", () => b.frames.length === count);
+});
+
+test("a channel that closes while libp2p takes no more still sends its queue", async () => {
+  let sent = 0;
+  const stream = Object.assign(new EventTarget(), {
+    writeBufferLength: 0,
+    remoteWriteStatus: "closed",
+    send(batch: Uint8Array) {
+      sent += batch.byteLength;
+      return false;
+    },
+    closeRead() {},
+    close() {},
+    abort() {},
+  });
+  const channel = new Channel(stream as never, { streams: [], abort() {} } as never, { drained() {} } as never);
+  for (let frame = 0; frame < 3; frame++) channel.send(FrameType.data, new Uint8Array(1000));
+  await channel.close();
+  expect(sent).toBe(3 * (1000 + HEADER_BYTES));
 });

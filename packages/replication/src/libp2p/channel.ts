@@ -1,5 +1,6 @@
 import type { Connection, Stream, StreamMessageEvent } from "@libp2p/interface";
 import { Writer } from "@coppice/crdt";
+import { abortable } from "@coppice/storage/basics";
 import { soon } from "#platform";
 import { Credits } from "../credits.ts";
 import { FRAME_BYTES_MAX } from "../transport.ts";
@@ -167,12 +168,23 @@ export class Channel {
     try {
       // Nothing is read any more, and unread data would delay the end of the stream.
       await this.#stream.closeRead({ signal });
+      await this.#sendRest(signal);
       await this.#stream.close({ signal });
       await over;
     } catch {
       // Timed out or closed already: the connection is ended in both cases.
     }
     this.#tearDown(new Error("closed"));
+  }
+
+  /** Sends what was still queued at the close, because libp2p took no more at that moment. */
+  async #sendRest(signal: AbortSignal): Promise<void> {
+    const stream = this.#stream;
+    for (let batch = this.#outgoing.take(true); batch !== undefined; batch = this.#outgoing.take(true)) {
+      if (stream.writeBufferLength > 0)
+        await abortable(new Promise((resolve) => stream.addEventListener("idle", resolve, { once: true })), signal);
+      stream.send(batch);
+    }
   }
 
   /** Ends the channel at once; the owner hears of it with `problem`. */
