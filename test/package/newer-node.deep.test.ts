@@ -17,6 +17,7 @@ it.skipIf(newer === undefined || newer === "" || isBuiltin("node:sqlite"))(
       "backends/directories",
       "backends/full-disk",
       "store/kill",
+      "store/reclaiming",
     ].map((name) => `packages/storage/src/${name}.test.ts`);
     const args = [join(root, "node_modules", "vitest", "vitest.mjs"), "run", "--maxWorkers=1", "--no-color", ...files];
     const env = { ...process.env, KILL_ROUNDS: "3", COPPICE_TEST_DEPTH: "full" };

@@ -120,6 +120,12 @@ const NO_KEY_PATTERN = /[^!-~]/;
 const SECRET_PATTERN = /^[a-z0-9][a-z0-9.-]{0,63}$/;
 const EMPTY = new Uint8Array(0);
 
+/** @internal The key of a group whose content was removed, and about how many bytes that took. */
+export interface Discarded {
+  readonly key: string;
+  readonly bytes: number;
+}
+
 /**
  * Stores ordered keys with byte values, and logs of numbered entries. It knows nothing of groups.
  *
@@ -198,6 +204,14 @@ export abstract class StorageBackend implements AsyncDisposable {
 
   /** Records that the losses from {@link mayHaveLost} have been handled. */
   async foundLosses(): Promise<void> {}
+
+  /**
+   * Frees the space of removed groups in the background, and goes on with what an earlier run has left. Their data was in the logs that
+   * begin with their keys, and under those keys behind each of `spaces`. Never rejects.
+   *
+   * @internal For the other packages of this project.
+   */
+  reclaimSpace?(discarded: readonly Discarded[], spaces: readonly string[]): Promise<void>;
 
   /**
    * Calls `listener` when a write finds that no retry can succeed until the backend is reopened, because another

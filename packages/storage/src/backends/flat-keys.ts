@@ -4,6 +4,7 @@
  *
  * | key                          | what                                   |
  * |------------------------------|----------------------------------------|
+ * | ` d`                         | where LevelDB has dead data            |
  * | ` l` + log + ` ` + uint(seq) | a log entry                            |
  * | ` m`                         | the marker that a sync barrier writes  |
  * | ` o`                         | the token of the last page to open it  |
@@ -13,6 +14,7 @@
 import { type LogEntry, type LogRange, PAGE_ENTRIES_MAX } from "../backend.ts";
 import { decodeUint, encodeUint } from "../group-id.ts";
 
+export const DEAD_KEY = " d";
 export const LOG_SPACE = " l";
 export const MARKER_KEY = " m";
 export const MARKER_VALUE: Uint8Array = /* @__PURE__ */ new Uint8Array([1]);

@@ -1,4 +1,5 @@
 import {
+  type Discarded,
   type Capabilities,
   isStorageBackend,
   type Op,
@@ -105,6 +106,11 @@ export class WriteBehindBackend extends MemoryReads {
 
   override async foundLosses(): Promise<void> {
     await this.#backend.foundLosses();
+  }
+
+  /** A node syncs its deletions, so they are saved by now. */
+  override async reclaimSpace(discarded: readonly Discarded[], spaces: readonly string[]): Promise<void> {
+    await this.#backend.reclaimSpace?.(discarded, spaces);
   }
 
   /** Writes what is not saved yet to the engine; nothing happens when all is. Safe when not open. */

@@ -2,7 +2,7 @@
 import type { Codec } from "#platform";
 import "../dispose-symbols.ts";
 import { checkOptions } from "../check-options.ts";
-import { isKey, type StorageBackend } from "../backend.ts";
+import { type Discarded, isKey, type StorageBackend } from "../backend.ts";
 import { claim, type Claimant, hasClaim, unclaim } from "./backend-claims.ts";
 import { CommitPlanner } from "./commit-planner.ts";
 import { Turns } from "../turns.ts";
@@ -34,7 +34,7 @@ import { bestCodec } from "./formats/packed-body.ts";
 import { tellRotten } from "./corrupt-files.ts";
 import { removeLooseParts, writeParts } from "./parts/loose-parts.ts";
 import { StoreEngine } from "./store-engine.ts";
-import { moveAside, recordKey, SLOTS, SUPERSEDED_SPACE, SWEEP_SPACE } from "./formats/store-keys.ts";
+import { GROUP_SPACES, moveAside, recordKey, SLOTS, SUPERSEDED_SPACE, SWEEP_SPACE } from "./formats/store-keys.ts";
 import { recordHasJournalTail, storedGroup } from "./load-group.ts";
 import { decodeNote, noteKey } from "./formats/group-note.ts";
 import { decodeSuperseded, supersededKey } from "./formats/superseded.ts";
@@ -63,6 +63,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     this.#damageListener?.(damage);
   };
   #damage: Damage[] = [];
+  #isReclaiming = false;
   readonly #hasOwnListener: boolean;
   /** Undefined where nobody listens, who would be told of it the next time. */
   #damageListener: ((damage: Damage) => void) | undefined;
@@ -129,6 +130,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     await this.engine.tails.open();
     await this.engine.inventory?.open();
     this.#damage = [];
+    this.#isReclaiming = false;
     await tellRotten(this.backend, this.onDamage, this.#damageListener !== undefined);
     // Deletions that a crash kept from being swept.
     for await (const page of this.backend.scan({ prefix: SWEEP_SPACE, values: false })) {
@@ -262,8 +264,10 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   async removeSuperseded(id: GroupId, epoch: number, serial?: number): Promise<boolean> {
     this.checkOpen();
     const key = supersededKey(encodeGroupId(id), epoch, serial);
-    if ((await this.engine.get(key)) === undefined) return false;
+    const value = await this.engine.get(key);
+    if (value === undefined) return false;
     await this.queue.alone(() => this.engine.write([{ op: "del", key }]));
+    await this.#reclaim([{ key: encodeGroupId(id), bytes: value.length }]);
     return true;
   }
 
@@ -274,6 +278,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 
   async writeNode(record: NodeRecord): Promise<void> {
     this.checkOpen();
+    await this.#reclaim([]);
     await writeNodeRecord(this.backend, record);
   }
 
@@ -375,6 +380,15 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     }
     for (const key of planner.sweeps) await sweepGroup(this.engine, key);
     if (planner.dropsParts) await this.#removeLooseParts();
+    const reclaiming = this.#reclaim(planner.discarded);
+    if (reclaiming !== undefined) await reclaiming;
+  }
+
+  /** The first write resumes the work of an earlier run. A tool that only reads must not rewrite files, which may be damaged. */
+  #reclaim(discarded: readonly Discarded[]): Promise<void> | undefined {
+    if (discarded.length === 0 && this.#isReclaiming) return undefined;
+    this.#isReclaiming = true;
+    return this.backend.reclaimSpace?.(discarded, GROUP_SPACES);
   }
 
   /** Where that fails they stay marked, and go the next time. */

@@ -1,4 +1,4 @@
-import type { Op } from "../backend.ts";
+import type { Discarded, Op } from "../backend.ts";
 import { formatGroupId } from "../group-id.ts";
 import { apartSeed, emptyRecord, finishRecord, type Mark, slotOf, withDegraded } from "./formats/group-record.ts";
 import { appendTo, beginEpoch, type WriteState, hasJournalTail, markAt } from "./write-state.ts";
@@ -45,6 +45,8 @@ export class CommitPlanner {
   begun: BegunEpoch[] = [];
   /** The keys of the stored groups whose copies are removed. */
   readonly forgotten: string[] = [];
+  /** The groups whose content the operations and sweeps remove. */
+  readonly discarded: Discarded[] = [];
   /** How many more groups have a journal behind their newest record than before. */
   tails = 0;
   /** Whether the operations store the end of a journal. */
@@ -101,6 +103,7 @@ export class CommitPlanner {
 
   /** Removes what an epoch has beside the two records that those of the next one replace. */
   #drop(key: string, state: WriteState): void {
+    if (state.bytes > 0) this.discarded.push({ key, bytes: state.bytes });
     if (state.degraded || state.nextSeq - state.previous.seq > SWEEP_INLINE_MAX) {
       this.#put(sweepKey(key), new Uint8Array([1]));
       this.sweeps.push(key);
@@ -139,6 +142,7 @@ export class CommitPlanner {
     if (!this.begun.some(({ group, isNew }) => isNew && group.key === key)) this.forgotten.push(key);
     this.begun = this.begun.filter(({ group }) => group.key !== key);
     for (const slot of SLOTS) this.ops.push({ op: "del", key: recordKey(key, slot) });
+    this.discarded.push({ key, bytes: state.bytes });
     this.#dropContents(key, state);
     if (hasJournalTail(state)) this.tails--;
     beginEpoch(state, 0);
@@ -157,9 +161,10 @@ export class CommitPlanner {
     const log = journalLog(key, epoch);
     const entry = this.#engine.backend.keepsArrivalTimes ? record : { ...record, arrivedAt: undefined };
     this.#dropStaleEnd(key, state);
-    this.ops.push({ op: "append", log, seq: state.nextSeq, value: encodeEntry(entry, log, state.nextSeq) });
+    const value = encodeEntry(entry, log, state.nextSeq);
+    this.ops.push({ op: "append", log, seq: state.nextSeq, value });
     if (!hasJournalTail(state)) this.tails++;
-    appendTo(state, position, count);
+    appendTo(state, position, count, value.length);
   }
 
   /** No end can be valid while the journal has nothing behind the snapshot, so that case needs no read. */
@@ -219,6 +224,7 @@ export class CommitPlanner {
       state.tail = state.tail.slice(mark.seq - newest.seq);
       if (!hasJournalTail(state)) this.tails--;
     }
+    state.bytes += record.length + (apart?.length ?? 0) + (divided?.parts.storedBytes ?? 0);
     state.newest = mark;
     state.previous = newest;
     if (state.degraded) state.record = record;

@@ -279,7 +279,7 @@ async function readJournal(
         const entry = readEntry(value, log, seq, state);
         if (typeof entry !== "string") {
           entries.push(entry);
-          appendTo(state, entry.position, entry.count);
+          appendTo(state, entry.position, entry.count, value.length);
           continue;
         }
         hole = entry;

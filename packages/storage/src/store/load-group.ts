@@ -45,7 +45,7 @@ export function smallGroup(
     if (typeof entry === "string" || entry.body.codec !== 0) return undefined;
     const { position, count } = entry;
     records.push(withArrival({ id, epoch: row.epoch, position, count, bytes: entry.body.bytes }, entry));
-    appendTo(state, position, count);
+    appendTo(state, position, count, value.length);
   }
   return { row, snapshot: body && row.snapshot(body.bytes), records, nextPosition: state.nextPosition, damage: [] };
 }

@@ -1,4 +1,4 @@
-import { type GroupRecord, type Mark, markOf, NO_MARK, type Parts } from "./formats/group-record.ts";
+import { GroupRecord, type Mark, markOf, NO_MARK, type Parts } from "./formats/group-record.ts";
 
 /**
  * What the store must know of a group to write to it: which generations its two records hold, and where its journal
@@ -19,6 +19,8 @@ export interface WriteState {
   nextPosition: number;
   /** Positions of the records from `newest.seq` on. */
   tail: readonly number[];
+  /** About how much the epoch takes in the backend: what was found of it, and all that was written since. */
+  bytes: number;
   /** The stored end lies beyond the journal, and would describe the records that come next; see `journal-end.ts`. */
   hasStaleEnd?: boolean;
 }
@@ -37,6 +39,7 @@ export function emptyState(): WriteState {
     record: undefined,
     nextSeq: 0,
     nextPosition: 0,
+    bytes: 0,
     tail: NO_TAIL,
   };
 }
@@ -53,6 +56,7 @@ export function beginEpoch(state: WriteState, epoch: number): void {
   state.record = undefined;
   state.nextSeq = 0;
   state.nextPosition = 0;
+  state.bytes = 0;
   state.tail = NO_TAIL;
 }
 
@@ -63,14 +67,18 @@ export function beginEpoch(state: WriteState, epoch: number): void {
  */
 export function stateOf(record: GroupRecord, other: Uint8Array | undefined): WriteState {
   const newest = markOf(record.bytes);
+  const previous = other === undefined ? { ...NO_MARK, seq: newest.seq } : markOf(other);
+  // Without an older snapshot, the journal holds the content once more.
+  const older = other !== undefined && previous.isApart ? new GroupRecord(record.key, other) : record;
   return {
     epoch: record.epoch,
     degraded: record.degraded,
     newest,
-    previous: other === undefined ? { ...NO_MARK, seq: newest.seq } : markOf(other),
+    previous,
     record: record.degraded ? record.bytes : undefined,
     nextSeq: newest.seq,
     nextPosition: newest.position,
+    bytes: record.snapshotBytes + older.snapshotBytes,
     tail: NO_TAIL,
   };
 }
@@ -81,7 +89,8 @@ export function hasJournalTail({ tail }: WriteState): boolean {
 }
 
 /** Takes note of a record at the journal's end. */
-export function appendTo(state: WriteState, position: number, count: number): void {
+export function appendTo(state: WriteState, position: number, count: number, bytes: number): void {
+  state.bytes += bytes;
   // Most groups have no tail most of the time, so the empty one is shared.
   if (state.tail.length === 0) state.tail = position === 0 ? FIRST_TAIL : [position];
   else if (state.tail === FIRST_TAIL) state.tail = [0, position];

@@ -16,6 +16,7 @@ import {
 } from "../../platform/platform-node.ts";
 import {
   type Capabilities,
+  type Discarded,
   type Entry,
   type LogEntry,
   type LogRange,
@@ -47,6 +48,7 @@ import { eraseDirectory } from "./erase-directory.ts";
 import { findHidden } from "./missing-keys.ts";
 import type { LostRange } from "../../platform/level-logs/table-file.ts";
 import { type Database, LevelDatabase, repairLevel } from "./level-database.ts";
+import { Reclaimer } from "./reclaimer.ts";
 
 /** Above every character of a key. */
 const KEYS_END = "\u007f";
@@ -83,6 +85,8 @@ class LevelBackend extends StorageBackend implements Erasable {
   /** A check found no damaged table, and nothing was written since. */
   #areTablesWhole = false;
   #isErasing = false;
+  #reclaimer: Reclaimer | undefined;
+  readonly #scans = new Set<object>();
   readonly #writes = new CommitQueue<LevelWrite>((writes) => this.#write(writes));
 
   constructor(location: string, options: Sizes) {
@@ -133,11 +137,27 @@ class LevelBackend extends StorageBackend implements Erasable {
     this.#unlock = unlock;
   }
 
+  override async reclaimSpace(discarded: readonly Discarded[], spaces: readonly string[]): Promise<void> {
+    if (this.status !== "open") return;
+    this.#reclaimer ??= new Reclaimer({
+      path: `${this.#location}/db`,
+      database: this.#open(),
+      spaces,
+      scans: this.#scans,
+      write: (ops) => this.doWrite(ops, false),
+      entries: () => this.#entries({ from: LOG_SPACE, inclusive: true, upto: KEYS_END }),
+    });
+    await this.#reclaimer.add(discarded);
+  }
+
   eraseOnClose(): void {
     this.#isErasing = true;
   }
 
   protected override async doClose(): Promise<void> {
+    await this.#reclaimer?.close();
+    this.#reclaimer = undefined;
+    this.#scans.clear();
     const isErasing = this.#isErasing;
     this.#isErasing = false;
     this.#areTablesWhole = false;
@@ -264,6 +284,7 @@ class LevelBackend extends StorageBackend implements Erasable {
       const most = left === Number.MAX_SAFE_INTEGER ? -1 : left;
       // LevelDB hands out no more bytes than this at a time.
       const iterator = items.iterate(database, { ...bounds, limit: most, highWaterMarkBytes: PAGE_BYTES });
+      this.#scans.add(iterator);
       try {
         let next = iterator.nextv(PAGE_ENTRIES_MAX);
         for (;;) {
@@ -282,7 +303,7 @@ class LevelBackend extends StorageBackend implements Erasable {
         // When the database was opened anew, which ends its iterators, it goes on behind the last key.
         if (!(await this.#open().isRenewed(database))) throw error;
       } finally {
-        await iterator.close();
+        await iterator.close().finally(() => this.#scans.delete(iterator));
       }
     }
   }

@@ -36,7 +36,8 @@ import { loadLmdb } from "../../platform/load-engine.ts";
 import { checkDataFile } from "./data-file.ts";
 import { checkPages } from "./page-check.ts";
 import { type LmdbSize, pagesNeeded } from "./pages-needed.ts";
-import { ReservedFile } from "./reserved-file.ts";
+import { READERS_BYTES, ReservedFile } from "./reserved-file.ts";
+import { shrinkOnClose } from "./shrink.ts";
 
 export interface LmdbOptions {
   /** The initial size of the memory map in bytes, which grows automatically. Default: the engine's. */
@@ -64,9 +65,6 @@ export function lmdbStorage(location: string, options: LmdbOptions = {}): Storag
 
 type Database = RootDatabase<Uint8Array, string>;
 
-/** Bytes of the engine's table of readers: it maps the file, and a page of it without space would end the process. */
-const READERS_BYTES = 12 << 10;
-
 class LmdbBackend extends StorageBackend {
   override readonly name: string;
   override readonly capabilities: Capabilities = {
@@ -85,6 +83,8 @@ class LmdbBackend extends StorageBackend {
   readonly #lock: DirectoryLock;
   #database: Database | undefined;
   #space: ReservedFile | undefined;
+  /** False for a tool that only reads, perhaps a damaged file. */
+  #mayShrink = false;
   readonly #writes = new CommitQueue<readonly Op[]>((writes) => this.#commit(writes));
 
   constructor(location: string, mapBytes: number | undefined) {
@@ -126,7 +126,13 @@ class LmdbBackend extends StorageBackend {
     }
   }
 
+  override async reclaimSpace(): Promise<void> {
+    this.#mayShrink = true;
+  }
+
   protected override async doClose(): Promise<void> {
+    if (this.#mayShrink) await shrinkOnClose(this.#open(), join(this.#location, "lmdb")).catch(() => undefined);
+    this.#mayShrink = false;
     await this.#release();
   }
 

@@ -1,5 +1,8 @@
 import { type FileHandle, open } from "node:fs/promises";
 
+/** Bytes of the engine's table of readers: it maps the file, and a page of it without space would end the process. */
+export const READERS_BYTES: number = 12 << 10;
+
 const CHUNK_BYTES = 1 << 20;
 const ZEROS = new Uint8Array(CHUNK_BYTES);
 /** A file grows by this part of itself, within these bounds, so that it seldom has to. */

@@ -33,6 +33,7 @@ export type PackedOp =
 
 const SCHEMA = `
   PRAGMA locking_mode = EXCLUSIVE;
+  PRAGMA auto_vacuum = INCREMENTAL;
   PRAGMA journal_mode = WAL;
   PRAGMA synchronous = NORMAL;
   BEGIN IMMEDIATE;
@@ -44,6 +45,11 @@ const SCHEMA = `
 const BLOB = "ifnull(?, x'')";
 /** Above every character of a key. */
 const END = "\u007f";
+
+/** Free pages are returned in steps of this size, between which writes go on. Fewer are left for the next writes. */
+const SHRINK_BYTES = 2 << 20;
+/** A file of an earlier release lacks `auto_vacuum`. Rewriting it blocks, so it must hold little. */
+const VACUUM_BYTES_MAX = 32 << 20;
 
 /** The database itself, for a thread that may block. */
 export class SqliteEngine {
@@ -64,6 +70,22 @@ export class SqliteEngine {
   close(): void {
     this.#statements.clear();
     this.#database.close();
+  }
+
+  /** Returns some free pages to the file system, and whether it should be called again. */
+  shrink(): boolean {
+    const read = (name: string): number => this.#database.prepare(`PRAGMA ${name}`).get()?.[name] as number;
+    const pageBytes = read("page_size");
+    const free = read("freelist_count") * pageBytes;
+    if (free < SHRINK_BYTES) return false;
+    const isLast = free < 2 * SHRINK_BYTES;
+    if (read("auto_vacuum") !== 0) {
+      this.#database.exec(`PRAGMA incremental_vacuum(${(isLast ? free : SHRINK_BYTES) / pageBytes})`);
+      if (!isLast) return true;
+    } else if (read("page_count") * pageBytes - free <= VACUUM_BYTES_MAX) this.#database.exec("VACUUM");
+    else return false;
+    this.#database.exec("PRAGMA wal_checkpoint(TRUNCATE)");
+    return false;
   }
 
   /** All of `ops`, or nothing. Without any, what was written before is synced. */

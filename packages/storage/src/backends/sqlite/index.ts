@@ -59,6 +59,7 @@ class SqliteBackend extends StorageBackend {
   #unlock: (() => void) | undefined;
   #thread: SqliteConnection | undefined;
   #starting: Promise<SqliteConnection> | undefined;
+  #shrinking: Promise<void> | undefined;
 
   constructor(location: string) {
     super();
@@ -100,7 +101,18 @@ class SqliteBackend extends StorageBackend {
     return await this.#starting;
   }
 
+  /** The file's list of free pages says what there is to do. */
+  override async reclaimSpace(): Promise<void> {
+    const shrink = async (): Promise<void> => {
+      for (let goesOn = true; goesOn && this.status === "open";) goesOn = await (await this.#live()).call("shrink");
+    };
+    this.#shrinking ??= shrink()
+      .catch(() => undefined)
+      .finally(() => (this.#shrinking = undefined));
+  }
+
   protected override async doClose(): Promise<void> {
+    await this.#shrinking;
     try {
       const thread = await this.#live();
       await thread.call("write", [], new Uint8Array(0), true);

@@ -1,7 +1,10 @@
 import { Worker } from "node:worker_threads";
 import type { SqliteEngine } from "./engine.ts";
 
-type Methods = Pick<SqliteEngine, "write" | "getMany" | "scanPage" | "logPage" | "logRanges" | "logsPage" | "close"> & {
+type Methods = Pick<
+  SqliteEngine,
+  "write" | "getMany" | "scanPage" | "logPage" | "logRanges" | "logsPage" | "shrink" | "close"
+> & {
   open(): void;
 };
 

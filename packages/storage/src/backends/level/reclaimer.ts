@@ -1,0 +1,178 @@
+/**
+ * Frees the space of deleted groups. LevelDB compacts only where much is written, and a deletion writes little.
+ *
+ * The dead ranges are stored as JSON under `DEAD_KEY`, so the next run goes on with them. They are only a hint: a compaction changes no
+ * content.
+ */
+import { statfs } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Discarded, Op } from "../../backend.ts";
+import { bytesToOpen } from "../../platform/platform-node.ts";
+import { DEAD_KEY, LOG_SPACE } from "../flat-keys.ts";
+import { type DeadRange, type SizeOf, condense, deadBytes, findWorthwhile, sliceEnd, span } from "./dead-ranges.ts";
+import type { LevelDatabase } from "./level-database.ts";
+
+const END = "\u007f";
+/** Fewer dead bytes start no compaction. In a large database, the ends of a range alone cost more, so the least is a part of it. */
+const BYTES_MIN = 2 << 20;
+const LARGE_BYTES_MIN = 32 << 20;
+const PART_MIN = 1 / 32;
+/** A compaction cannot be interrupted, and those that new writes need must wait for it. */
+const SLICE_BYTES = 16 << 20;
+/** A crash may lose the record of so many dead bytes. */
+const UNSAVED_BYTES_MAX = 256 << 10;
+/** Deletions that follow each other share a compaction. */
+const PAUSE_MS = 3000;
+/** A program that always closes at once must make progress too. */
+const CLOSING_MS = 2000;
+
+/** The methods of `classic-level` that the type of `level` leaves out. */
+interface Compactable {
+  approximateSize(from: string, to: string): Promise<number>;
+  compactRange(from: string, to: string): Promise<void>;
+}
+
+export interface ReclaimerEnvironment {
+  readonly path: string;
+  readonly database: LevelDatabase;
+  /** See `StorageBackend.reclaimSpace`. */
+  readonly spaces: readonly string[];
+  /** The open iterators. A compaction keeps what one of them can see. */
+  readonly scans: ReadonlySet<object>;
+  write(ops: readonly Op[]): Promise<void>;
+  entries(): AsyncIterable<readonly (readonly [string, Uint8Array])[]>;
+}
+
+export class Reclaimer {
+  readonly #environment: ReclaimerEnvironment;
+  readonly #prefixes: readonly string[];
+  readonly #closing = new AbortController();
+  readonly #loaded: Promise<void>;
+  /** The ranges of the pass under way, and all others. */
+  #current: readonly DeadRange[] = [];
+  #waiting: readonly DeadRange[] = [];
+  #unsavedBytes = 0;
+  /** Whether an earlier release may have left dead data, of which there is no record. */
+  #isUnknown = false;
+  #isDue = false;
+  #working: Promise<void> | undefined;
+  #deadline = Infinity;
+
+  constructor(environment: ReclaimerEnvironment) {
+    this.#environment = environment;
+    this.#prefixes = [LOG_SPACE, ...environment.spaces];
+    this.#loaded = this.#load().catch(() => undefined);
+  }
+
+  async #load(): Promise<void> {
+    const [stored] = await this.#environment.database.read((database) => database.getMany([DEAD_KEY]));
+    if (stored !== undefined) this.#waiting = condense(JSON.parse(new TextDecoder().decode(stored)) as DeadRange[]);
+    else if ((await this.#size("", END)) >= BYTES_MIN) this.#isUnknown = true;
+    else await this.#save();
+  }
+
+  /** Never rejects. */
+  async add(discarded: readonly Discarded[]): Promise<void> {
+    await this.#loaded;
+    const added = discarded.map(({ key, bytes }): DeadRange => [key, key, bytes]);
+    this.#waiting = condense([...this.#waiting, ...added]);
+    this.#unsavedBytes += deadBytes(added);
+    if (this.#unsavedBytes > UNSAVED_BYTES_MAX) await this.#save().catch(() => undefined);
+    this.#isDue ||= this.#isUnknown || deadBytes(this.#waiting) >= BYTES_MIN;
+    if (this.#isDue) this.#working ??= this.#work();
+  }
+
+  async close(): Promise<void> {
+    this.#deadline = performance.now() + CLOSING_MS;
+    this.#closing.abort();
+    await this.#loaded;
+    await this.#working;
+    if (this.#unsavedBytes > 0) await this.#save().catch(() => undefined);
+  }
+
+  async #work(): Promise<void> {
+    const { signal } = this.#closing;
+    do {
+      await this.#pause();
+      // The next write reports a failure of the disk.
+      await this.#pass().catch(() => (this.#isDue = true));
+      this.#waiting = condense([...this.#current, ...this.#waiting]);
+      this.#current = [];
+    } while (this.#isDue && !signal.aborted);
+    this.#working = undefined;
+  }
+
+  #pause(): Promise<void> {
+    return sleep(PAUSE_MS, undefined, { ref: false, signal: this.#closing.signal }).catch(() => undefined);
+  }
+
+  /** Rejects if it must be tried again. */
+  async #pass(): Promise<void> {
+    const { scans } = this.#environment;
+    if (this.#isUnknown) await this.#survey();
+    [this.#current, this.#waiting, this.#isDue] = [this.#waiting, [], false];
+    for (const earlier = [...scans]; earlier.some((scan) => scans.has(scan)); await this.#pause())
+      this.#closing.signal.throwIfAborted();
+    const sizeOfGroups: SizeOf = async (from, to) => {
+      const sizes = await Promise.all(this.#prefixes.map((prefix) => this.#size(prefix + from, prefix + to + END)));
+      return sizes.reduce((sum, size) => sum + size);
+    };
+    for (;;) {
+      const bytesMin = Math.min(Math.max(BYTES_MIN, PART_MIN * (await this.#size("", END))), LARGE_BYTES_MIN);
+      const found = await findWorthwhile(this.#current, bytesMin, sizeOfGroups);
+      if (found === undefined) return;
+      await this.#free(span(found));
+      const left = this.#current.filter((range) => !found.includes(range));
+      // LevelDB reports a failed compaction only to the next write.
+      await this.#save(left);
+      this.#current = left;
+    }
+  }
+
+  /** Reads until half of the tables have proved to be alive. */
+  async #survey(): Promise<void> {
+    const total = await this.#size("", END);
+    let dead = total;
+    for await (const page of this.#environment.entries()) {
+      this.#closing.signal.throwIfAborted();
+      for (const [key, value] of page) dead -= key.length + value.length;
+      if (dead < total / 2) break;
+    }
+    if (dead >= total / 2) this.#waiting = [["", END, dead]];
+    this.#isUnknown = false;
+    await this.#save();
+  }
+
+  async #free([first, last]: DeadRange): Promise<void> {
+    // Any range turns the log into a table, and only tables have a size.
+    await this.#compact(END, END);
+    for (const prefix of this.#prefixes) {
+      const end = prefix + last + END;
+      for (let from = prefix + first; from < end && (await this.#size(from, end)) > 0;) {
+        const to = await sliceEnd(from, end, SLICE_BYTES, this.#size);
+        // LevelDB rewrites a table of the lowest level only if one above overlaps it. No stored key ends like these two.
+        await this.#environment.write([from, to].map((bound) => ({ op: "del", key: `${bound}\0` })));
+        await this.#compact(from, `${to}\0`);
+        from = to;
+      }
+    }
+  }
+
+  async #compact(from: string, to: string): Promise<void> {
+    const { database, path } = this.#environment;
+    const { bavail, bsize } = await statfs(path);
+    // After a compaction that has filled the disk, LevelDB would refuse writes.
+    if (database.failure !== undefined || bavail * bsize < bytesToOpen(path) + SLICE_BYTES) throw new Error("no room");
+    if (performance.now() > this.#deadline) throw new Error("closing");
+    await database.read((level) => (level as unknown as Compactable).compactRange(from, to));
+  }
+
+  readonly #size: SizeOf = (from, to) =>
+    this.#environment.database.read((level) => (level as unknown as Compactable).approximateSize(from, to));
+
+  #save(current: readonly DeadRange[] = this.#current): Promise<void> {
+    this.#unsavedBytes = 0;
+    const value = new TextEncoder().encode(JSON.stringify([...current, ...this.#waiting]));
+    return this.#environment.write([{ op: "put", key: DEAD_KEY, value }]);
+  }
+}
