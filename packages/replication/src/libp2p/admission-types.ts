@@ -60,6 +60,8 @@ export interface AdmittingTransport extends Pick<TransportContext, "readSecret" 
   addresses(): readonly string[];
   /** Returns the established links. */
   links(): readonly Link[];
+  /** @internal When a link last carried something from its peer, in Unix milliseconds. Undefined once the transport stops. */
+  heardAt?(link: Link): number | undefined;
   /** Presents an invite. Fails with `NOT_ADMITTED` or `DIAL_FAILED`. */
   present(invitation: Invitation, signal: AbortSignal): Promise<void>;
   /**

@@ -11,6 +11,8 @@ const IDLE_INTERVALS_MAX = 6;
  * intervals, not time: after a pause of the whole process, the first one must not end every channel.
  */
 export class KeepAlive {
+  /** When the peer was last heard, in Unix milliseconds. A link can outlast that by as long as this machine sleeps. */
+  heardAt: number = Date.now();
   /** Both sides must have agreed. */
   isQuiet = false;
   #hasSent = false;
@@ -36,6 +38,7 @@ export class KeepAlive {
   }
 
   heard(isAnswer: boolean): void {
+    this.heardAt = Date.now();
     this.#silent = -1;
     this.#unanswered = undefined;
     this.#owesAnswer ||= !isAnswer;

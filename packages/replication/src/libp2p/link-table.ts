@@ -54,6 +54,7 @@ export interface LinkTableOptions {
  * from a relayed one.
  */
 export class LinkTable {
+  readonly #heard = new WeakMap<Link, { readonly heardAt: number }>();
   readonly #options: LinkTableOptions;
   readonly #sessions = new Set<Session>();
   readonly #up = new Map<PeerId, Session>();
@@ -117,6 +118,11 @@ export class LinkTable {
 
   async stop(): Promise<void> {
     await Promise.all([...this.#sessions].map((session) => this.#leave(session, "stopped")));
+  }
+
+  /** When a link, which may have ended, last carried something from its peer. */
+  heardAt(link: Link): number | undefined {
+    return this.#heard.get(link)?.heardAt;
   }
 
   readonly #sessionEvents: SessionEvents = {
@@ -247,6 +253,7 @@ export class LinkTable {
     clearTimeout(session.timer);
     const link = this.#linkOf(session, hello.incarnation, dialable(hello.addresses, peer));
     session.link = link;
+    this.#heard.set(link, session.channel.keepAlive);
     session.state = "up";
     this.#up.set(peer, session);
     this.#options.beforeUp(link);

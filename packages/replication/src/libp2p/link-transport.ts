@@ -129,6 +129,7 @@ export class LinkTransport implements Transport {
       notice: (code, message) => context.events.notice(code, message),
       addresses: () => host.addresses(),
       links: () => this.#running?.table.peers().flatMap((peer) => this.#running?.table.linkTo(peer) ?? []) ?? [],
+      heardAt: (link) => this.#running?.table.heardAt(link),
       present: async (invitation, signal) => void (await this.#present(host, invitation, signal)),
       greet: (invitation, greeting, signal) => this.#present(host, invitation, signal, greeting),
       renewIdentity: host.renewIdentity,

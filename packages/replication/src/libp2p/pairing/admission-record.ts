@@ -59,6 +59,11 @@ export interface PairedDevice {
   readonly label: string;
   /** Where it could be dialled at its last link. */
   readonly addresses: readonly string[];
+  /**
+   * When this device last heard from it, in Unix milliseconds. Absent if they were never linked.
+   * After a crash it may be up to ten minutes too early.
+   */
+  readonly lastContactAt?: number;
   /** Present once it has answered, in this run, that this device was removed. */
   readonly refusesThisDevice?: true;
 }

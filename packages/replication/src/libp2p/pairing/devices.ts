@@ -17,6 +17,8 @@ const SECRET = "pairing";
 const LEAVE_MS_MAX = 10_000;
 /** As many as a hello holds. */
 const ADDRESSES_KEPT = 16;
+/** How often the time of the last contact is stored while a link lasts. */
+const CONTACT_MS = 600_000;
 
 /** The roll has the members; `devices` has their addresses, and the labels that `join` gave them. */
 export class Devices implements Attachment {
@@ -32,6 +34,7 @@ export class Devices implements Attachment {
   /** The links that have received the list of devices. */
   readonly #greeted = new WeakSet<Link>();
   #isStarted = false;
+  #contactTimer: NodeJS.Timeout | undefined;
 
   private constructor(transport: AdmittingTransport, record: AdmissionRecord) {
     this.transport = transport;
@@ -96,12 +99,13 @@ export class Devices implements Attachment {
   }
 
   list(): PairedDevice[] {
+    for (const link of this.transport.links()) this.#noteContact(link);
     const all = new Map(this.#devices);
     for (const { peer, label, renames } of this.store.roll.entries()) {
       const known = all.get(peer);
       const refusal = this.isRefusedBy(peer) && { refusesThisDevice: true as const };
       const shown = label || (renames === undefined ? (known?.label ?? "") : "");
-      all.set(peer, { peer, label: shown, addresses: known?.addresses ?? [], ...refusal });
+      all.set(peer, { ...known, peer, label: shown, addresses: known?.addresses ?? [], ...refusal });
     }
     return [...all.values()].filter(({ peer }) => this.admits(peer));
   }
@@ -109,7 +113,7 @@ export class Devices implements Attachment {
   /** Stores the device whose invite was accepted, and dials it. */
   async add(device: PairedDevice, inviteId: string): Promise<void> {
     const { peer, addresses } = device;
-    this.#devices.set(peer, device);
+    this.#devices.set(peer, { ...this.#devices.get(peer), ...device });
     this.#suggestLabel(device);
     await this.store.join({ id: inviteId, addresses });
     this.store.roll.decided();
@@ -195,6 +199,8 @@ export class Devices implements Attachment {
 
   started(): void {
     this.#isStarted = true;
+    this.#contactTimer = setInterval(() => this.#storeContacts(this.transport.links()), CONTACT_MS);
+    this.#contactTimer.unref?.();
     for (const { peer, addresses } of this.list()) this.transport.keep(peer, addresses);
   }
 
@@ -204,13 +210,31 @@ export class Devices implements Attachment {
     this.store.roll.refusers.delete(peer);
     this.#refusals.forget(peer);
     this.store.roll.enlist(peer);
-    if (!this.#greeted.has(link)) this.transport.share(link, this.list());
+    const isNew = !this.#greeted.has(link);
+    if (isNew) this.transport.share(link, this.list());
     this.#greeted.add(link);
     const known = this.#devices.get(peer);
-    if (known !== undefined && (addresses.length === 0 || addresses.join() === known.addresses.join())) return;
-    this.#remember({ peer, addresses });
-    this.#shareWithAll([{ peer, addresses }]);
-    this.#save();
+    const hasMoved = known === undefined || (addresses.length > 0 && addresses.join() !== known.addresses.join());
+    if (hasMoved) {
+      this.#remember({ peer, addresses });
+      this.#shareWithAll([{ peer, addresses }]);
+    }
+    if (isNew || hasMoved) this.#storeContacts([link]);
+  }
+
+  linkDown(link: Link): void {
+    this.#storeContacts([link]);
+  }
+
+  #storeContacts(links: readonly Link[]): void {
+    if (links.filter((link) => this.#noteContact(link)).length > 0) this.#save();
+  }
+
+  /** Returns false for a peer that is not paired. */
+  #noteContact(link: Link): boolean {
+    const [known, lastContactAt] = [this.#devices.get(link.peer), this.transport.heardAt?.(link) ?? Date.now()];
+    if (known !== undefined) this.#devices.set(link.peer, { ...known, lastContactAt });
+    return known !== undefined;
   }
 
   /** Adds the addresses that a paired device knows, so that devices that have never been online together can dial each other. */
@@ -237,7 +261,7 @@ export class Devices implements Attachment {
   }
 
   #remember({ peer, addresses }: PeerAddresses): void {
-    this.#devices.set(peer, { peer, label: this.#devices.get(peer)?.label ?? "", addresses });
+    this.#devices.set(peer, { label: "", ...this.#devices.get(peer), peer, addresses });
     this.transport.keep(peer, addresses);
   }
 
@@ -254,6 +278,7 @@ export class Devices implements Attachment {
 
   async detach(): Promise<void> {
     this.#isStarted = false;
+    clearInterval(this.#contactTimer);
     this.#detached.abort(closed());
     await this.store.saved();
   }

@@ -49,14 +49,16 @@ test("a code pairs two devices, once", { tags: "deep" }, async () => {
   const host = { peer: laptop.peer.id, label: "laptop", addresses: [laptop.peer.address] };
   expect(await phone.devices.join(`Here it is: ${code}\n`, { label: "laptop" })).toEqual(host);
   await linked(laptop.peer, phone.peer);
-  expect(phone.devices.list()).toEqual([host]);
+  expect(phone.devices.list()).toEqual([{ ...host, lastContactAt: expect.any(Number) }]);
   // A retry on the same device succeeds: it may have missed the answer.
   await phone.devices.join(code);
   await expect(late.devices.join(code)).rejects.toMatchObject(failure("NOT_ADMITTED", /already used/));
   await laptop.devices.invite();
   await expect(late.devices.join(code)).rejects.toMatchObject(failure("NOT_ADMITTED", /already used/));
   expect(late.devices.list()).toEqual([]);
-  expect(laptop.devices.list()).toEqual([{ peer: phone.peer.id, label: "phone", addresses: [] }]);
+  expect(laptop.devices.list()).toEqual([
+    { peer: phone.peer.id, label: "phone", addresses: [], lastContactAt: expect.any(Number) },
+  ]);
 });
 
 test(
