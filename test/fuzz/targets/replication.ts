@@ -66,6 +66,11 @@ const RARE: readonly Message[] = [
     standings: [{ peer: "job", serial: 7, state: "left", isEphemeral: true, processes: ["0123abcd"] }],
   },
   {
+    kind: "deletions",
+    key: "sa!",
+    records: [{ epoch: 1, width: 8, tallies: [{ writer: "0123456789abcdef", events: 3, hash: 7 }] }],
+  },
+  {
     kind: "objection",
     isOverruled: false,
     group: { key: "sa!", type: "g-counter", epoch: 1 },

@@ -107,7 +107,10 @@ export class Core {
         if (group !== undefined) this.#effects.levelChanged?.(group);
       },
     );
-    this.unseen = new UnseenWrites(actorNode(options.actor(false)), nodeDigits(options.self));
+    this.unseen = new UnseenWrites(
+      [actorNode(options.actor(false)), nodeDigits(options.self)],
+      () => this.role.confirmed,
+    );
     this.selection = new OwnSelection(this.peerTable, options.selections, this.#wake);
     this.pipeline = this.#newPipeline();
     this.table = this.#newTable();
@@ -292,6 +295,7 @@ export class Core {
       equal: (peer, section, ...which) => {
         this.table.comparedSection(section, ...which);
         this.watch.differences?.equalSection(peer, section, ...which);
+        this.role.confirmed?.equal(peer, section, ...which);
         this.selection.equal(peer, this.table.active, section, ...which);
       },
       notice: this.#notice,

@@ -39,6 +39,9 @@ import type { CensusReport } from "./sync/census.ts";
 import { Collection } from "./sync/collection.ts";
 import { ClosedMembership } from "./sync/closed-membership.ts";
 import { Confirmations } from "./sync/confirmations.ts";
+import { ConfirmedWrites } from "./sync/confirmed-writes.ts";
+import { DeletionRecords } from "./sync/deletion-records.ts";
+import { nodeDigits } from "./node-name.ts";
 import { Handover } from "./sync/handover.ts";
 import { type MemberLists, memberLists } from "./sync/member-lists.ts";
 import type { ReadHandle, ReadLevel } from "./sync/member-reads.ts";
@@ -99,6 +102,8 @@ export class MemberProtocol implements CoreRole {
   declare readonly lists: MemberLists;
   declare readonly collection: Collection;
   declare readonly restores: AwaitedRestores;
+  declare readonly deletions: DeletionRecords;
+  declare readonly confirmed: ConfirmedWrites;
   declare readonly outside: OutsideDeletions;
   readonly changes: ChangeLog = new ChangeLog();
   /** Events written here, received by gossip, and received by anti-entropy. */
@@ -113,7 +118,7 @@ export class MemberProtocol implements CoreRole {
   readonly #environment: RoleEnvironment;
   readonly #verification: Verification;
   readonly #stability: Stability;
-  readonly #deletions: UncomparedDeletions;
+  readonly #uncompared: UncomparedDeletions;
   readonly #vectorWatchers = new Set<(peer: Peer, vector: Vector) => void>();
 
   constructor(environment: RoleEnvironment) {
@@ -125,14 +130,12 @@ export class MemberProtocol implements CoreRole {
     };
     this.membership = this.#newMembership();
     const newcomer = (core.unseen.newcomer = new Newcomer(core, this.membership));
-    this.responder = new Responder(
-      core,
-      antiEntropy,
-      environment.acknowledgements,
-      hello,
-      environment.random,
+    this.deletions = new DeletionRecords(core, nodeDigits(self));
+    this.confirmed = new ConfirmedWrites(core);
+    this.responder = new Responder(core, antiEntropy, environment.acknowledgements, hello, environment.random, {
       newcomer,
-    );
+      deletions: this.deletions,
+    });
     this.confirmations = new Confirmations(core, owner, this.membership);
     this.differences = core.watch.differences = new PeerDifferences(core);
     this.#rosters = new ClosedMembership(core, rosters);
@@ -151,36 +154,46 @@ export class MemberProtocol implements CoreRole {
       environment.wake();
     });
     this.#verification = new Verification(core);
-    this.#deletions = new UncomparedDeletions(core, antiEntropy);
+    this.#uncompared = new UncomparedDeletions(core, antiEntropy);
     this.#stability = new Stability(core, antiEntropy);
     this.collection = new Collection(
       { ...environment, snapshot: (group) => owner.requestSnapshot(group) },
       this.#stability,
       this.membership.known,
     );
-    this.outside = new OutsideDeletions(environment, this.membership);
+    this.outside = new OutsideDeletions(environment, this.membership, this.deletions);
+    this.#quiet = new QuietComparisons(environment.syncIntervalMs);
+    this.#warnings = new ActorWarnings(core);
+    this.restores = new AwaitedRestores(core, antiEntropy.requests);
+    this.#compareAt = core.now() + environment.syncIntervalMs;
+    this.#extendCore();
+  }
+
+  /** Gives the parts that a client has too what only a member needs. */
+  #extendCore(): void {
+    const { core, antiEntropy, catchUp, gossip, table, admission } = this.#environment;
     antiEntropy.sections = new MemberSections(core);
-    environment.catchUp.choose = choosePeer;
+    catchUp.choose = choosePeer;
     core.peers.selectors = new Selectors();
     const topics = new UnknownTopics(core);
     core.peers.passesOn = (key) => topics.takes(key);
     core.peers.relay = (group, message, from, isRepeat) =>
       relayAlong(core, this.#route(group, { source: from?.id, via: message.via }), message, from, isRepeat);
     const conflicts = new DotConflicts(core);
-    environment.gossip.onKnown = (...known) => conflicts.check(...known);
-    environment.table.changeListeners.add((key) => this.changes.note(key));
+    gossip.onKnown = (...known) => conflicts.check(...known);
     antiEntropy.requests.onEnded = (key) => takeOffers(core, antiEntropy.requests, key);
     antiEntropy.requests.onIdle = (peer, since) => stealRequests(core, antiEntropy.requests, peer, since);
     antiEntropy.missing.onTick = (now) => stealWanted(core, antiEntropy.missing, now);
-    this.#quiet = new QuietComparisons(environment.syncIntervalMs);
-    environment.table.changeListeners.add(() => this.#quiet.changed());
-    this.#warnings = new ActorWarnings(core);
-    this.restores = new AwaitedRestores(core, antiEntropy.requests);
-    environment.admission.onAdded = (group) => {
+    table.changeListeners.add((key) => {
+      this.changes.note(key);
+      this.#quiet.changed();
+      this.confirmed.changed(key);
+    });
+    admission.onAdded = (group) => {
       this.restores.enters(group, group.epoch, 0);
-      this.#deletions.added(group);
+      this.deletions.moved(group);
+      this.#uncompared.added(group);
     };
-    this.#compareAt = core.now() + environment.syncIntervalMs;
   }
 
   #newMembership(): Membership {
@@ -229,6 +242,14 @@ export class MemberProtocol implements CoreRole {
     this.collection.check(group);
   }
 
+  moved(group: Group): void {
+    this.deletions.moved(group);
+  }
+
+  deleting(group: Group): void {
+    this.deletions.deleting(group);
+  }
+
   deleted(group: Group): void {
     for (const client of this.#clientsOf(group)) this.#environment.antiEntropy.tell(client, group, "tell");
   }
@@ -253,7 +274,6 @@ export class MemberProtocol implements CoreRole {
     this.restores.enters(group, epoch);
     // A tombstone lists the events that were deleted on purpose.
     if (theirs?.includes(group.vector) === true) return false;
-    if (this.outside.isSuspect(key, epoch)) return true;
     const { peers } = this.#environment.core;
     const keepsAll = ({ requests }: Peer): boolean => {
       const heard = requests.restored.get(key);
@@ -296,6 +316,7 @@ export class MemberProtocol implements CoreRole {
           antiEntropy.tell(peer, group, "tell");
           continue;
         }
+        if (!this.deletions.precede(peer, group, "post")) continue;
         const message = encode(peer);
         this.responder.push(peer, group, each.run, message);
         core.watch.sent(group, message.length);
@@ -386,8 +407,12 @@ export class MemberProtocol implements CoreRole {
   admit(peer: Peer, message: Message): Message | undefined {
     if (message.kind === "fragment") this.responder.transfers.incoming.onFragment(peer, message.id);
     this.#quiet.heard(peer, message);
-    if (!this.outside.admits(peer, message)) return undefined;
-    return this.#rosters.admit(peer, message);
+    const admitted = this.outside.admits(peer, message) ? this.#rosters.admit(peer, message) : undefined;
+    if (admitted?.kind === "ack") this.confirmed.onAck(peer, admitted);
+    if (admitted?.kind !== "vector") return admitted;
+    this.deletions.onVector(peer, admitted);
+    this.confirmed.onVector(peer, admitted);
+    return admitted;
   }
 
   onConflict(peer: Peer, group: GroupRef, isProbed: boolean): void {
@@ -419,7 +444,7 @@ export class MemberProtocol implements CoreRole {
     this.membership.greet(peer);
     this.exchange.greet(peer);
     this.rechecks.greet(peer);
-    this.#deletions.greet(peer);
+    this.#uncompared.greet(peer);
     this.neighbours.beat("link");
   }
 
@@ -461,6 +486,8 @@ export class MemberProtocol implements CoreRole {
         return this.outside.onOutside(peer, message.approach);
       case "objection":
         return this.outside.onObjection(peer, message);
+      case "deletions":
+        return this.deletions.onDeletions(message);
       case "more":
         return this.responder.onMore(peer, message);
       case "summary":
@@ -475,7 +502,7 @@ export class MemberProtocol implements CoreRole {
         return this.exchange.onMembers(peer, message);
       case "select":
         core.peers.selectors?.select(peer, message.selection, message.isSelected);
-        if (message.isSelected) this.#deletions.selected(peer, message.selection);
+        if (message.isSelected) this.#uncompared.selected(peer, message.selection);
         return peer.post(encodeAnyMessage({ kind: "access", level: "delete", selection: message.selection }));
       case "access":
         peer.knowsSelections = true;

@@ -3,8 +3,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gCounter } from "@coppice/crdt";
+import { memoryStorage } from "@coppice/storage";
 import { levelStorage } from "@coppice/storage/level";
 import { expect, onTestFinished, test } from "vitest";
+import { inspect } from "../inspect.ts";
 import { libp2pTransport } from "../libp2p/libp2p-transport.ts";
 import { type Pairing, pairing } from "../libp2p/pairing/pairing.ts";
 import { Grove, notes } from "../node/nodes.test-support.ts";
@@ -171,4 +173,46 @@ test.for(["has left", "was removed"])("a device that %s and deletes its copy ret
   await phone.devices.join(await laptop.devices.invite());
   await expectEverywhere(grove, ["early", "late"]);
   expect(await laptop.node.superseded()).toEqual([]);
+});
+
+test("a deletion from outside spares the content of a member that hears of it later, through another", async () => {
+  await using grove = new Grove();
+  const storage = memoryStorage();
+  const [first, second] = [await grove.start("a"), await grove.start("b", ["a"], { storage })];
+  const third = await grove.start("c", ["a", "b"]);
+  for (const node of [first, second, third]) await node.caughtUp();
+  for (const other of ["a", "c"]) grove.network.partition("b", other);
+  await grove.stop("b");
+  await write(first, "work");
+  await first.deliver();
+  const outsider = await grove.start("d");
+  for (const other of ["a", "c"]) grove.network.partition("d", other);
+  await deleteSample(outsider);
+  const relay = await grove.start("b", ["d"], { storage });
+  await expect.poll(() => relay.group("list")?.epoch).toBe(2);
+  await Promise.all([grove.stop("b"), grove.stop("d")]);
+  grove.network.heal();
+  await grove.start("b", ["a"], { storage });
+  await expect.poll(async () => (await third.readSuperseded("list", 1))?.value).toEqual({ work: "1" });
+});
+
+test("a device remembers when it last heard from another, and counts on it until its removal", async () => {
+  const path = await folder();
+  await using grove = new Grove();
+  const [laptop, phone] = [await device(grove, "laptop"), await device(grove, "phone", path)];
+  await phone.devices.join(await laptop.devices.invite());
+  await expect.poll(() => phone.node.peers()).toHaveLength(1);
+  const before = Date.now();
+  await write(phone.node, "work");
+  await phone.node.deliver();
+  await grove.stop("laptop");
+  await expect.poll(() => phone.node.peers()).toEqual([]);
+  const after = Date.now();
+  await grove.stop("phone");
+  const { node, devices } = await device(grove, "phone", path);
+  const [paired] = devices.list();
+  expect(paired?.lastContactAt).toSatisfy((at: number) => before <= at && at <= after);
+  expect(await inspect(node)).toMatchObject([{ unsent: 0 }]);
+  await devices.remove(laptop.node.id);
+  expect(await inspect(node)).toMatchObject([{ unsent: 1 }]);
 });

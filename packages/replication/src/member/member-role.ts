@@ -5,9 +5,11 @@ import { openAccounts } from "#accounts";
 import { createAdmission } from "#heap";
 import type { Group } from "../core/directory/group.ts";
 import { ARRIVAL_NOTE } from "../core/sync/awaited-restores.ts";
+import { CONFIRMED_NOTE } from "../core/sync/confirmed-writes.ts";
+import { DELETIONS_NOTE } from "../core/sync/deletion-records.ts";
 import { Driver } from "../node/driver.ts";
 import type { EarlyEvents } from "../node/early-events.ts";
-import { activate } from "../node/groups.ts";
+import { activate, tryToLoad } from "../node/groups.ts";
 import { LocalRole } from "../node/local-role.ts";
 import { Probes } from "../node/probes.ts";
 import type { NodeHooks } from "../node/role.ts";
@@ -74,6 +76,7 @@ export class MemberRole extends LocalRole {
       this.#services.stored = await keepKnownMembers(this.driver, members, former);
       this.#services.absent = new AbsentGroups(this.driver, members.membership);
       members.restores.resume(await this.driver.listNotes(ARRIVAL_NOTE), former === undefined);
+      await this.#readNotes();
     }
     this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
     if (options.access !== undefined || options.clients !== undefined) repeatRechecks(this.driver, members, access);
@@ -96,12 +99,29 @@ export class MemberRole extends LocalRole {
     subscriptions.peers.add((event) => event === "join" && void this.#storeAddresses());
   }
 
+  async #readNotes(): Promise<void> {
+    const [{ driver }, { deletions, confirmed }] = [this, this.#services.members];
+    const { transport } = driver.options;
+    // An app may also open the storage of a paired device without a transport.
+    const isDevice = transport
+      ? transport.approach === "pairs"
+      : (await driver.storage.readSecret("pairing")) !== undefined;
+    deletions.start(await driver.listNotes(DELETIONS_NOTE), isDevice);
+    confirmed.start(await driver.listNotes(CONFIRMED_NOTE), isDevice);
+  }
+
   #followRoll(roll: NonNullable<Transport["bans"]>): void {
-    const { membership, outside } = this.#services.members;
+    const { members } = this.#services;
+    const { membership, outside, confirmed } = members;
     const follow = (): void => {
+      const { size } = membership.known.ids;
       // A forced collection must also know the removed members that this node has never met.
       const ids = [...membership.known.ids, ...(roll.entries?.() ?? []).map(({ peer }) => peer)];
       for (const id of ids) if (roll.isBanned?.(id) === true) membership.standings?.forget(id);
+      if (membership.known.ids.size < size && members.deletions.isDevice) {
+        confirmed.doubtAll();
+        for (const peer of this.driver.core.peers.values()) if (peer.isLasting) members.compare(peer);
+      }
       if (membership.refusal() !== undefined) dropClients(this.driver);
     };
     follow();
@@ -138,6 +158,7 @@ export class MemberRole extends LocalRole {
   }
 
   protected override async saveFiles(): Promise<void> {
+    this.#services.members.confirmed.save();
     await this.#services.stored?.flush();
     await this.#services.accounts?.ledger.close();
   }
@@ -238,7 +259,7 @@ export class MemberRole extends LocalRole {
   }
 
   override async delete(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-    const { absent } = this.#services;
+    const { absent, members } = this.#services;
     const { core } = this.driver;
     const phase = (): string | undefined => core.groups.view(encodeGroupId(id))?.phase;
     // A group that is here is deleted in the caller's tick.
@@ -248,6 +269,9 @@ export class MemberRole extends LocalRole {
       // It was created after this call.
       if (!exists && (phase() ?? "deleted") !== "deleted") return;
     }
+    const group = core.groups.get(encodeGroupId(id));
+    // The record of the deletion must cover the journal that a kill has left.
+    if (group?.hasJournalTail === true && members.deletions.isDevice) await tryToLoad(this.driver, group, signal);
     if (phase() === undefined) absent?.notDeleted(id);
     await this.subdocuments.deleteWithRoot(id, signal);
   }

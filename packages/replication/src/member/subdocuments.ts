@@ -4,6 +4,7 @@ import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { type Group, refOf } from "../core/directory/group.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
 import { compareLife, rootOf, subdocumentPrefix } from "../core/group/subdocument-ids.ts";
+import { membersOf } from "../core/member-protocol.ts";
 import type { Driver } from "../node/driver.ts";
 
 export type DeleteGroup = (id: GroupId, signal: AbortSignal | undefined) => Promise<void>;
@@ -53,18 +54,26 @@ export class Subdocuments {
     // Peers may accept writes until they answer, but they will delete them. So only what they had before counts as seen.
     const seen = new Map<Group, VersionVector>();
     for (const group of orphans()) if (core.unseen.count(group, undefined) === 0) seen.set(group, group.vector.clone());
+    // After a recorded deletion, the subdocuments that its author knew have tombstones of their own. It has seen none of the others.
+    const records = membersOf(core)?.deletions;
+    const isRecorded = records?.has(root.key) === true;
     const end = (): void => {
       for (const group of this.driver.isStopped ? [] : orphans()) {
         if (isRestoredEpoch(group.epoch) && group.epoch > root.epoch) continue;
         // Unlike a deletion of this node's own, this sets aside the writes that nobody else has seen.
         const enter = (): boolean => {
-          group.isUnseen = true;
-          return core.table.enterEpoch(group, { ...refOf(group), epoch: group.epoch + 1 }, seen.get(group));
+          const ref = { ...refOf(group), epoch: group.epoch + 1 };
+          if (group.phase === "deleted") return true;
+          core.unseen.doubt(group);
+          if (isRecorded) records.adopt(ref);
+          return core.table.enterEpoch(group, ref, isRecorded ? undefined : seen.get(group));
         };
         if (!enter()) core.table.load(group, enter);
       }
     };
-    core.probe(root.key, root.typeName, () => queueMicrotask(end));
+    const asked = [root, ...(isRecorded ? orphans() : [])];
+    let left = asked.length;
+    for (const { key, typeName } of asked) core.probe(key, typeName, () => --left === 0 && queueMicrotask(end));
   }
 
   /** The known subdocuments of a group that have lost their root. */

@@ -7,7 +7,7 @@ import { applyPatch, baseNoteName, baseOf } from "../client/rebase/state-patches
 import { ReplicationError } from "../error.ts";
 
 /**
- * A state that was set aside, because it had local writes that were refused, or that no peer had when its epoch ended.
+ * A state that was set aside, because it had refused writes, or writes that a deletion or a restore had not seen.
  */
 export interface SupersededGroup {
   readonly id: GroupId;

@@ -7,6 +7,13 @@ import { type FirstWrites, contentSince, unconfirmedSince } from "../group/first
 import { restoredAt } from "../group/restored-epoch.ts";
 import type { GroupRef } from "../wire/messages.ts";
 
+/** The part of a member that counts and stores confirmations; see `ConfirmedWrites`. */
+export interface ConfirmedCounts {
+  of(group: Group): number;
+  wrote(group: Group, run: Run): void;
+  forget(group: Group): void;
+}
+
 /**
  * Tracks own writes that no peer is known to have, so that they are kept when a peer ends the epoch. In doubt a write
  * counts as unseen.
@@ -20,25 +27,28 @@ export class UnseenWrites {
   /** A member sets it; see `Newcomer`. */
   newcomer: { readonly startedAt: number; isUnshared(group: Group): boolean } | undefined;
   readonly #nodes: readonly string[];
+  readonly #confirmed: () => ConfirmedCounts | undefined;
   /** Domains of which a peer had everything once in this process. */
   readonly #seenDomains = new Set<string>();
   /** What the node that deleted a group knew of it, for groups deleted in this process. */
   readonly #deleted = new Map<string, VersionVector>();
 
   /** @param nodes the parts of this node's actors that name it. A guest in a store of an earlier release has two. */
-  constructor(...nodes: readonly string[]) {
+  constructor(nodes: readonly string[], confirmed: () => ConfirmedCounts | undefined) {
+    this.#confirmed = confirmed;
     this.#nodes = nodes;
   }
 
   /** Own events of a group have left this node. */
   wrote(group: Group, run: Run): void {
     group.isUnseen = true;
+    this.#confirmed()?.wrote(group, run);
     group.engine?.incarnation.published(run.actor, run.lastSeq);
   }
 
   /** A peer told its vector of the group, in this epoch. */
   told(group: Group, vector: VersionVector): void {
-    if (!this.#isSeen(group) && this.#ownBeyond(group.vector, vector) === 0) this.#saw(group);
+    if (!this.#isSeen(group) && this.ownBeyond(group.vector, vector) === 0) this.#saw(group);
   }
 
   /** A peer acknowledged an event of this process. */
@@ -53,6 +63,12 @@ export class UnseenWrites {
     else this.#seenDomains.add(index.name);
   }
 
+  /** The confirmations of a group no longer count. */
+  doubt(group: Group): void {
+    group.isUnseen = true;
+    this.#confirmed()?.forget(group);
+  }
+
   #saw(group: Group): void {
     group.isUnseen = false;
     group.wasSeen = true;
@@ -60,6 +76,7 @@ export class UnseenWrites {
 
   /** The group enters another epoch; `former` is what was known of the one that ends, here or by who ended it. */
   leaves(group: Group, former: VersionVector | undefined): void {
+    this.#confirmed()?.forget(group);
     if (group.phase === "deleted" && former !== undefined) this.#deleted.set(group.key, former);
     else this.#deleted.delete(group.key);
   }
@@ -74,7 +91,8 @@ export class UnseenWrites {
     // A guest may have written under another id.
     if (this.isGuest?.(group) === true && theirs?.includes(group.vector) !== true) return group.vector.total();
     if (this.#isSeen(group) && group.engine?.unacknowledged.isEmpty !== false) return 0;
-    return this.#ownBeyond(group.vector, theirs);
+    const [beyond, confirmed] = [this.ownBeyond(group.vector, theirs), this.#confirmed()?.of(group) ?? 0];
+    return confirmed === 0 ? beyond : Math.max(0, Math.min(beyond, this.ownBeyond(group.vector) - confirmed));
   }
 
   /** What a loaded group takes along into the later epoch of a peer; see `first-writes.ts`. */
@@ -94,12 +112,8 @@ export class UnseenWrites {
     return unconfirmedSince(engine, restoredAt(ref.epoch) || Infinity);
   }
 
-  /** Whether a vector has events of this node. */
-  hasOwn(vector: VersionVector): boolean {
-    return this.#ownBeyond(vector, undefined) > 0;
-  }
-
-  #ownBeyond(ours: VersionVector, theirs: VersionVector | undefined): number {
+  /** How many events of this node a vector has, apart from those of `theirs`. */
+  ownBeyond(ours: VersionVector, theirs?: VersionVector): number {
     if (theirs?.includes(ours) === true) return 0;
     let events = 0;
     for (const actor of ours.aheadOf(theirs ?? new VersionVector())) {

@@ -59,6 +59,8 @@ export interface TableRole {
     theirs?: VersionVector,
     deleted?: VersionVector,
   ): VersionVector | "all" | undefined;
+  /** See `DeletionRecords.seenBefore`. */
+  readonly deletions?: { seenBefore(group: Group, ref: GroupRef): VersionVector | undefined };
   /** Whether the whole state is set aside when the group enters that epoch. */
   isCutByRestore?(group: Group, ref: GroupRef, theirs?: VersionVector): boolean;
 }
@@ -439,21 +441,29 @@ export class GroupTable {
   }
 
   /**
-   * The group enters another epoch, as a peer has. `theirs`: the peer's vector, or what the deleting node knew. Own writes
-   * that may be nowhere else are moved aside; false when the group must be loaded for that first.
+   * The group enters another epoch, as a peer has. `theirs`: the peer's vector, or what the deleting node knew. The state is set aside
+   * if own writes may be nowhere else, or if it has more than a deletion's record. False when the group must be loaded for that first.
    */
   enterEpoch(group: Group, ref: GroupRef, theirs?: VersionVector): boolean {
-    const keepsAll = this.#environment.role().isCutByRestore?.(group, ref, theirs) === true;
+    const role = this.#environment.role();
+    const isCut = role.isCutByRestore?.(group, ref, theirs) === true;
     // What a document holds that is no event yet must be counted, too.
     group.engine?.settleType();
     // A tombstone tells of the epoch right before it.
     const known = ref.epoch % 2 === 0 && ref.epoch === group.epoch + 1 ? theirs : undefined;
-    const safe = this.#environment.role().safeEvents?.(group, ref, theirs, known);
+    const recorded = role.deletions?.seenBefore(group, ref);
+    const keepsAll = isCut || recorded?.includes(group.vector) === false;
+    const safe = role.safeEvents?.(group, ref, theirs, known);
     const kept = safe === "all" ? undefined : safe;
-    const unseen = safe === "all" ? 0 : this.#eventsAtRisk(group, known ?? kept, keepsAll);
+    const unseen = safe === "all" ? 0 : this.#eventsAtRisk(group, recorded ?? known ?? kept, keepsAll);
     const isUnread = (group.phase === "stored" || group.phase === "loading") && group.isStored;
     if (isUnread && (unseen > 0 || group.hasJournalTail)) return false;
-    this.#notice("EPOCH_SUPERSEDED", group, `moves from epoch ${group.epoch} to ${ref.epoch}, following a peer`);
+    const cause = ref.epoch % 2 === 0 ? "was deleted, and " : "";
+    this.#notice(
+      "EPOCH_SUPERSEDED",
+      group,
+      `${cause}moves from epoch ${group.epoch} to ${ref.epoch}, following a peer`,
+    );
     if (this.#keepFirstWrites(group, ref, theirs)) return true;
     if (unseen > 0) this.#moveAside(group, unseen, kept);
     const former = group.vector.clone();

@@ -178,7 +178,10 @@ export class AntiEntropy {
       const vector = (this.#core.unseen.deleted(group) ?? group.vector).clone();
       const message = encodeVector(this.#core, peer, { kind: "vector", group: refOf(group), intent, vector }, cells);
       // The end of a response is queued even when the queue is full: without it the peer waits for its timeout.
-      return () => (intent === "answer" ? peer.reply(message, group.key) : peer.post(message, group.key));
+      const method = intent === "answer" ? "reply" : "post";
+      return () => {
+        if (this.#responder()?.deletions.precede(peer, group, method) !== false) peer[method](message, group.key);
+      };
     });
   }
 

@@ -7,7 +7,7 @@
  * returns to the member's epoch. If it has made that deletion as a member, it overrules the objection.
  *
  * An epoch that other nodes share cannot be withdrawn, as when two sets of devices merge. A member that follows such an epoch
- * at its first contact with a peer sets its whole state aside.
+ * at its first contact with a peer gives the deletion a record, unless it has one; see `deletion-records.ts`.
  */
 import { VersionVector } from "@coppice/crdt";
 import { type GroupSnapshot, formatGroupId } from "@coppice/storage";
@@ -21,6 +21,7 @@ import type { Peer } from "../peers/peer.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Approach, GroupRef, Message, Objection } from "../wire/messages.ts";
 import type { AntiEntropy } from "./anti-entropy.ts";
+import type { DeletionRecords } from "./deletion-records.ts";
 
 /** Why a node is outside. */
 export type OutsideCause = "new" | "removed";
@@ -55,6 +56,7 @@ interface Outsider {
 export class OutsideDeletions {
   readonly #role: RoleEnvironment;
   readonly #membership: Membership;
+  readonly #records: DeletionRecords;
   #save: SaveCause | undefined;
   #cause: OutsideCause | undefined;
   #isSaved = false;
@@ -64,10 +66,9 @@ export class OutsideDeletions {
   readonly #outsiders = new WeakMap<Peer, Outsider>();
   /** The peers that are linked for the first time, and are not compared yet. */
   readonly #strangers = new Set<Peer>();
-  /** By group key, the epochs that have come from outside. */
-  readonly #suspect = new Map<string, number>();
 
-  constructor(role: RoleEnvironment, membership: Membership) {
+  constructor(role: RoleEnvironment, membership: Membership, records: DeletionRecords) {
+    this.#records = records;
     this.#role = role;
     this.#membership = membership;
   }
@@ -113,7 +114,7 @@ export class OutsideDeletions {
   /** Call it with each hello, and so before any message about a group. Released members skip what it sends. */
   greeted(peer: Peer): void {
     if (this.#save === undefined) return;
-    if (!this.#membership.known.ids.has(peer.id) && this.#role.core.groups.size > 0) this.#strangers.add(peer);
+    if (!this.#membership.known.ids.has(peer.id)) this.#strangers.add(peer);
     if (this.#cause === undefined) return;
     if (this.#own === undefined) {
       this.#own = { cause: this.#cause, epochs: this.#laterEpochs() };
@@ -147,9 +148,11 @@ export class OutsideDeletions {
 
   /** Of two servers that both were always alone, the one that dials joins the other. */
   onOutside(peer: Peer, approach: Approach): void {
-    const hasMembers = [...this.#membership.known.ids].some((id) => id !== peer.id);
     const isDialled = approach === "dials" && this.#membership.approach !== "dials";
-    this.#outsiders.set(peer, { joins: hasMembers || isDialled || approach === "pairs", upheld: new Map() });
+    this.#outsiders.set(peer, {
+      joins: this.#hasMembersBeside(peer) || isDialled || approach === "pairs",
+      upheld: new Map(),
+    });
   }
 
   /** Returns false for a message that this node objects to. */
@@ -161,24 +164,29 @@ export class OutsideDeletions {
     const outsider = this.#outsiders.get(peer);
     if (outsider === undefined && !this.#strangers.has(peer)) return true;
     const group = core.groups.get(key);
-    if (group === undefined || group.epoch >= epoch || (group.isEmpty && !group.hasJournalTail)) return true;
-    if (spansRestore(group.epoch, epoch) || (outsider?.upheld.get(key) ?? 0) >= epoch) return true;
-    if (outsider?.joins !== true || core.unseen.firstWrites(group, message.group) !== undefined) {
-      const hasSeenSome =
-        message.kind === "vector" && [...message.vector].some(([actor]) => group.vector.get(actor) > 0);
-      if (this.#strangers.has(peer) && !hasSeenSome) this.#suspect.set(key, epoch);
+    const from = group?.epoch ?? 0;
+    if (from >= epoch || spansRestore(from, epoch) || (outsider?.upheld.get(key) ?? 0) >= epoch) return true;
+    const seen = message.kind === "vector" && epoch % 2 === 0 ? message.vector : new VersionVector();
+    if (group === undefined || (group.isEmpty && !group.hasJournalTail)) {
+      // Its other members may have the group. A member that is joining hears of the deletions of its own cluster.
+      const isSettled = this.#membership.joining === "member" && this.#hasMembersBeside(peer);
+      if (isSettled && this.#strangers.has(peer)) this.#records.adopt(message.group, seen);
       return true;
     }
-    // A member without this group may pass the epoch on.
-    this.#suspect.set(key, epoch);
+    if (outsider?.joins !== true || core.unseen.firstWrites(group, message.group) !== undefined) {
+      const hasSeenSome = [...seen].some(([actor]) => group.vector.get(actor) > 0);
+      if (this.#strangers.has(peer) && !hasSeenSome) this.#records.adopt(message.group, seen);
+      return true;
+    }
+    this.#records.decline(key);
     peer.post(encodeAnyMessage({ kind: "objection", isOverruled: false, group: refOf(group), vector: group.vector }));
     this.#role.antiEntropy.requests.answered(peer, group, false);
     return false;
   }
 
-  /** Whether a group that enters this epoch must set its whole state aside. */
-  isSuspect(key: string, epoch: number): boolean {
-    return this.#suspect.get(key) === epoch;
+  #hasMembersBeside(peer: Peer): boolean {
+    const { ids } = this.#membership.known;
+    return ids.size > Number(ids.has(peer.id));
   }
 
   onObjection(peer: Peer, message: Objection): void {
@@ -188,7 +196,6 @@ export class OutsideDeletions {
     if (group === undefined) return;
     if (message.isOverruled) {
       this.#outsiders.get(peer)?.upheld.set(key, epoch);
-      this.#suspect.delete(key);
       return antiEntropy.ask(peer, group);
     }
     antiEntropy.requests.answered(peer, group, false);
@@ -198,7 +205,7 @@ export class OutsideDeletions {
     if (
       own === undefined ||
       epoch >= (own.epochs.get(key) ?? 0) ||
-      (own.cause === "new" && core.unseen.hasOwn(message.vector))
+      (own.cause === "new" && core.unseen.ownBeyond(message.vector) > 0)
     ) {
       return peer.post(
         encodeAnyMessage({ ...message, isOverruled: true, group: refOf(group), vector: new VersionVector() }),

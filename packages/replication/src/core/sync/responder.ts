@@ -1,6 +1,7 @@
 // The answering side of anti-entropy: sends sketches, lists, and what a peer lacks.
 import { type Dot, VersionVector } from "@coppice/crdt";
 import { type Acknowledgements, encodeEvents, wantedFor } from "./acknowledgements.ts";
+import type { DeletionRecords } from "./deletion-records.ts";
 import { HeardRequests } from "./early-requests.ts";
 import type { Newcomer } from "./newcomer.ts";
 import { Repairs } from "./repairs.ts";
@@ -68,6 +69,7 @@ export class Responder {
   declare readonly summaries: Summaries;
   declare readonly repairs: Repairs;
   readonly newcomer: Newcomer;
+  readonly deletions: DeletionRecords;
   readonly heard: HeardRequests = new HeardRequests();
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
@@ -83,12 +85,13 @@ export class Responder {
     acknowledgements: Acknowledgements,
     hello: (peer: Peer) => Hello,
     random: () => number,
-    newcomer: Newcomer,
+    { newcomer, deletions }: Pick<Responder, "newcomer" | "deletions">,
   ) {
     this.transfers = new Transfers(core, random);
     this.sent = new SentResponses({ hello, arrived: (...what) => this.transfers.outgoing.arrived(...what) });
     this.summaries = new Summaries(core.smallStateBytes);
     this.newcomer = newcomer;
+    this.deletions = deletions;
     this.#core = core;
     this.#antiEntropy = antiEntropy;
     this.repairs = new Repairs(core, antiEntropy);
@@ -171,6 +174,7 @@ export class Responder {
       this.#antiEntropy.tell(peer, group, "tell");
       return undefined;
     }
+    if (!this.deletions.precede(peer, group, "post")) return undefined;
     const before = group.vector.clone();
     if (seq > 0) before.set(actor, seq - 1);
     // No event takes the peer into the epoch.
@@ -293,6 +297,7 @@ export class Responder {
   #queue(peer: Peer, group: Group, messages: readonly Uint8Array[], large: SentResponse | undefined): void {
     // Two responses may have waited for the same commit.
     if (large !== undefined && this.sent.covers(peer, group.key, large.request)) return;
+    this.deletions.precede(peer, group, "answer");
     for (const message of messages) {
       peer.answer(message, group.key);
       this.#core.watch.sent(group, message.length);

@@ -1,6 +1,7 @@
 // Adds the messages that only members write or read to `message-codec.ts`, so that a client's page does not load them.
 import { type Reader, VersionVector, Writer, malformed } from "@coppice/crdt";
 import { readForServer, writeServerMessage } from "./access-codec.ts";
+import { readDeletions, writeDeletions } from "./deletion-codec.ts";
 import {
   decodeWith,
   encodeWith,
@@ -89,6 +90,9 @@ function writeAny(writer: Writer, message: Message): void {
       writer.byte(Number(message.isOverruled));
       writeGroup(writer, message.group);
       return message.vector.encode(writer);
+    case "deletions":
+      writer.string(message.key);
+      return writeDeletions(writer, message.records);
     case "standings":
       return writeStandings(writer, message);
     case "status":
@@ -138,6 +142,8 @@ function readAny(reader: Reader, kind: string | undefined): Message | undefined 
       return { kind, approach: APPROACHES[reader.uintMax(APPROACHES.length - 1, "an approach")] ?? "waits" };
     case "objection":
       return readObjection(reader);
+    case "deletions":
+      return { kind, key: reader.string(), records: readDeletions(reader) };
     case "standings":
       return {
         kind,

@@ -74,6 +74,7 @@ const KINDS = [
   "objection",
   "standings",
   "status",
+  "deletions",
 ];
 const INTENTS: readonly VectorIntent[] = ["ask", "answer", "tell"];
 const REPAIRED = 1;
@@ -90,7 +91,7 @@ let kept = new Writer(1024);
 export type CommonMessage = Exclude<
   Message,
   | ServerMessage
-  | { kind: "outside" | "objection" | "standings" | "status" }
+  | { kind: "outside" | "objection" | "standings" | "status" | "deletions" }
   | {
       kind: "limit" | "heartbeat" | "links" | "list" | "state" | "check" | "checksums" | "sketch" | "members" | "known";
     }

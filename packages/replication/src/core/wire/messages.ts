@@ -47,6 +47,7 @@
  * | 38   | objection | byte overruled, group, vector: this content stays; if overruled, this later epoch counts    |
  * | 39   | standings | byte reply, byte transient, uint n, n * (string peer, uint serial, byte state, byte ephemeral, strings processes) |
  * | 40   | status    | byte question, byte phase, byte storage, uint expected, uint hops, uint members, uint n, n * (string domain, uint groups), uint n, n * string successor |
+ * | 41   | deletions | string key, records (`deletion-codec.ts`): before the first message of the epoch that follows them |
  *
  * Between members with the feature `sparse-relay`, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
  * With the feature `leases`, a client's `presence` and `broadcast` may end with an empty `via` and `byte delay` (`DELAYS`).
@@ -494,6 +495,7 @@ export type Message =
   | Known
   | Outside
   | Objection
+  | Deletions
   | StandingsMessage
   | Status
   | PointMessage
@@ -546,6 +548,29 @@ export interface Objection {
   readonly isOverruled: boolean;
   readonly group: GroupRef;
   readonly vector: VersionVector;
+}
+
+/** How many events of a writer were seen, and the sum of the hashes of its entries in the vector. */
+export interface Tally {
+  /** The hexadecimal digits with which its actors begin. */
+  readonly writer: string;
+  readonly events: number;
+  readonly hash: number;
+}
+
+/** What the author of a deletion had seen of the epoch that it ended; see `seen-events.ts`. */
+export interface DeletionRecord {
+  readonly epoch: number;
+  /** The bytes of each writer. */
+  readonly width: number;
+  readonly tallies: readonly Tally[];
+}
+
+/** The latest deletions of a group, the oldest first. */
+export interface Deletions {
+  readonly kind: "deletions";
+  readonly key: string;
+  readonly records: readonly DeletionRecord[];
 }
 
 /** The additions to the protocol that the sender supports. */

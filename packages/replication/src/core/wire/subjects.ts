@@ -55,6 +55,7 @@ export function subjectsOf(message: Uint8Array): Subjects {
     case "summary":
     case "refusal":
     case "check":
+    case "deletions":
     case "broadcast":
       return notice(reader.string());
     case "select":

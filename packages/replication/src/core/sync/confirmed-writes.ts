@@ -1,0 +1,145 @@
+/**
+ * Counts for each group how many of this member's own events a lasting member has confirmed, and stores that as a note of the group:
+ * `uint epoch, uint events`. A node's writes follow each other, so the confirmed ones are its first.
+ *
+ * A paired device stores each confirmation. A server stores them when it closes, and only while it is small: each note costs it a
+ * write and slows its start, and its peers confirm whole domains again within seconds.
+ */
+import { Reader, Writer } from "@coppice/crdt";
+import { type GroupNote, decodeGroupKey, encodeGroupId } from "@coppice/storage";
+import { HASH_MAX } from "../directory/domain-index.ts";
+import type { Group, GroupView } from "../directory/group.ts";
+import type { Section } from "../directory/section.ts";
+import type { Run } from "../events/run.ts";
+import { equalDigest } from "../group/digest.ts";
+import type { CoreEnvironment } from "../peers/core-environment.ts";
+import type { Peer } from "../peers/peer.ts";
+import type { Ack, Vector } from "../wire/messages.ts";
+
+export const CONFIRMED_NOTE = "c";
+const SERVER_GROUPS_MAX = 10_000;
+const SERVER_ACTORS_MAX = 256;
+
+type Count = readonly [epoch: number, events: number];
+
+export class ConfirmedWrites {
+  readonly #core: CoreEnvironment;
+  /** By group key. */
+  readonly #counts = new Map<string, Count>();
+  /** The keys of the groups that may have more own events than are confirmed. Listed when a peer first confirms something. */
+  #open: Set<string> | undefined;
+  readonly #unsaved = new Set<string>();
+  #holder: "device" | "server" | undefined;
+
+  constructor(core: CoreEnvironment) {
+    this.#core = core;
+  }
+
+  /** A member that selects groups keeps its unconfirmed runs instead; see `Unacknowledged`. */
+  start(notes: readonly GroupNote[], isDevice: boolean): void {
+    if (this.#core.selection.isPartial) return;
+    this.#holder = isDevice ? "device" : "server";
+    for (const { id, bytes } of notes) {
+      const reader = bytes && new Reader(bytes);
+      if (reader !== undefined) this.#counts.set(encodeGroupId(id), [reader.uint(), reader.uint()]);
+    }
+  }
+
+  of({ key, epoch }: GroupView): number {
+    const count = this.#counts.get(key);
+    return count?.[0] === epoch ? count[1] : 0;
+  }
+
+  /** The events of a group have changed. */
+  changed(key: string): void {
+    if (this.#isCounting) this.#open?.add(key);
+    else this.#open = undefined;
+  }
+
+  /** Damage may have taken confirmed events. Those of a new actor must not be counted in their place. */
+  wrote(group: Group, { actor, firstSeq }: Run): void {
+    if (firstSeq !== 1 || this.of(group) === 0) return;
+    const earlier = this.#core.unseen.ownBeyond(group.vector) - group.vector.get(actor);
+    if (earlier < this.of(group)) this.#store(group.key, [group.epoch, earlier]);
+  }
+
+  /** The group has left its epoch, or this node. */
+  forget({ key }: Group): void {
+    if (this.#counts.has(key)) this.#store(key, undefined);
+  }
+
+  /** A device was removed, and may be the one that has confirmed. The next comparison with another confirms again. */
+  doubtAll(): void {
+    const { groups, unseen } = this.#core;
+    for (const key of this.#counts.keys()) {
+      const group = groups.get(key);
+      if (group !== undefined) unseen.doubt(group);
+    }
+    this.#open = undefined;
+  }
+
+  onVector(peer: Peer, { group: { key, epoch }, vector }: Vector): void {
+    const group = this.#openFor(peer)?.has(key) === true ? this.#core.groups.get(key) : undefined;
+    if (group?.epoch === epoch) this.#confirm(group, this.#core.unseen.ownBeyond(group.vector, vector));
+  }
+
+  onAck(peer: Peer, { key, epoch, actor, seq }: Ack): void {
+    const group = this.#openFor(peer) && this.#core.groups.get(key);
+    if (group?.epoch === epoch && group.engine?.incarnation.issuer === actor)
+      this.#confirm(group, Math.max(0, group.vector.get(actor) - seq));
+  }
+
+  /** A peer has the same digests in a section, from one hash to another, with some exceptions. */
+  equal(peer: Peer, section: Section, except?: ReadonlySet<number>, from: number = 0, to: number = HASH_MAX): void {
+    const { groups, unseen } = this.#core;
+    const { rows, domains } = groups.contents();
+    const open = this.#openFor(peer);
+    for (const key of open ?? []) {
+      const row = rows.records.find(key);
+      if (row !== undefined) {
+        const [hash, domain] = [rows.records.hash(row), domains[rows.domain(row)]?.name ?? ""];
+        if (hash < from || hash > to || except?.has(hash) === true || !section.covers({ key, domain })) continue;
+      }
+      const group = groups.view(key);
+      if (group?.hasJournalTail === true || group?.engine?.incarnation.hasUnpublished === true) continue;
+      if (row === undefined || group === undefined || unseen.ownBeyond(group.vector) === 0) open?.delete(key);
+      // The digest that was compared lacks the writes that wait for their commit.
+      else if (equalDigest(rows.digest(row), group.digest())) this.#confirm(group, 0);
+    }
+  }
+
+  /** Adds the counts that are not stored yet to the next commit. */
+  save(): void {
+    for (const key of this.#unsaved) this.#store(key, this.#counts.get(key));
+  }
+
+  get #isCounting(): boolean {
+    return this.#holder === "device" || (this.#holder === "server" && this.#core.groups.size <= SERVER_GROUPS_MAX);
+  }
+
+  /** Undefined if the peer's word does not count. */
+  #openFor(peer: Peer): Set<string> | undefined {
+    if (!this.#isCounting || !peer.isLasting || !this.#core.peers.members.has(peer.id)) return undefined;
+    return (this.#open ??= new Set(this.#core.groups.keys()));
+  }
+
+  #confirm(group: GroupView, unconfirmed: number): void {
+    const { key, epoch, vector } = group;
+    if (unconfirmed === 0) this.#open?.delete(key);
+    if (this.#holder === "server" && vector.size > SERVER_ACTORS_MAX) return;
+    const events = this.#core.unseen.ownBeyond(vector) - unconfirmed;
+    if (events <= this.of(group)) return;
+    if (this.#holder === "device") return this.#store(key, [epoch, events]);
+    this.#counts.set(key, [epoch, events]);
+    this.#unsaved.add(key);
+  }
+
+  #store(key: string, count: Count | undefined): void {
+    const writer = new Writer(16);
+    for (const number of count ?? []) writer.uint(number);
+    if (count === undefined) this.#counts.delete(key);
+    else this.#counts.set(key, count);
+    this.#unsaved.delete(key);
+    this.#core.storage.note({ id: decodeGroupKey(key), name: CONFIRMED_NOTE, bytes: count && writer.take() });
+  }
+}
