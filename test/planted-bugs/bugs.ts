@@ -30,6 +30,8 @@ export interface PlantedBug {
   readonly isOfFleet?: boolean;
   /** Whether the membership worlds are to notice it. */
   readonly isOfMembership?: boolean;
+  /** Whether the worlds of paired devices are to notice it. */
+  readonly isOfDevices?: boolean;
   /** The test that must notice it, in place of a simulation. */
   readonly test?: NamedTest;
 }

@@ -1,4 +1,4 @@
-// Faults in joining and leaving, which the membership worlds must notice.
+// Faults in joining, leaving and the deletions of devices, which the worlds of whole members must notice.
 import type { PlantedBug } from "./bugs.ts";
 
 const bug = (name: string, oracle: string, file: string, find: string, replace: string): PlantedBug => ({
@@ -10,7 +10,30 @@ const bug = (name: string, oracle: string, file: string, find: string, replace: 
   isOfMembership: true,
 });
 
+const ofDevices = (...about: Parameters<typeof bug>): PlantedBug => ({ ...bug(...about), isOfDevices: true });
+
 export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
+  ofDevices(
+    "a deletion erases confirmed work that it never saw",
+    "unseen work",
+    "core/lifecycle/group-table",
+    "recorded?.includes(group.vector) === false",
+    "false",
+  ),
+  ofDevices(
+    "a deletion records nothing as seen",
+    "needless copy",
+    "core/sync/deletion-records",
+    "describeSeen(epoch, vector)",
+    "describeSeen(epoch, new VersionVector())",
+  ),
+  ofDevices(
+    "any vector confirms all writes",
+    "unsent",
+    "core/sync/confirmed-writes",
+    "ownBeyond(vector) - unconfirmed",
+    "ownBeyond(vector)",
+  ),
   bug("a peer that is copying counts as a source", "first copy", "core/membership/first-copy", "hops + 1", "HOPS_MAX"),
   bug(
     "the phase is stored ahead of the groups",

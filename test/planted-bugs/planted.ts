@@ -51,6 +51,7 @@ function worldsOf(bug: PlantedBug): Promise<RunSeed> {
   if (bug.isOfAccess === true) return accessWorlds(bug);
   if (bug.isOfSealed === true) return sealedWorlds();
   if (bug.isOfFleet === true) return fleetWorlds();
+  if (bug.isOfDevices === true) return deviceWorlds();
   return bug.isOfMembership === true ? membershipWorlds() : memberWorlds(bug);
 }
 
@@ -72,6 +73,11 @@ async function fleetWorlds(): Promise<RunSeed> {
 async function membershipWorlds(): Promise<RunSeed> {
   const { runMembershipWorld } = await import("../simulation/membership/world.ts");
   return async (seed) => (await runMembershipWorld(seed)).violation;
+}
+
+async function deviceWorlds(): Promise<RunSeed> {
+  const { runDeviceWorld } = await import("../simulation/membership/devices.ts");
+  return async (seed) => (await runDeviceWorld(seed)).violation;
 }
 
 async function memberWorlds({ options }: PlantedBug): Promise<RunSeed> {

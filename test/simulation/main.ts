@@ -23,6 +23,7 @@ const USAGE = `node test/dist/simulation/main.js [options]
   --checks      with --access: the members have checks that refuse writes at random
   --sealed      small worlds of encrypted groups and a dishonest server; takes --seeds, --from and --trace
   --fleet       servers of a fleet and their clients, on an unreliable journal; takes --seeds, --from and --trace
+  --devices     paired devices that delete groups while they are apart; takes --seeds, --from and --trace
   --membership  whole nodes that join, drain, leave and are removed; takes --seeds, --from and --trace
   --exhaustive L   instead of seeds: every sequence of L actions, with a crash at every step of the disk`;
 
@@ -57,6 +58,7 @@ async function main(): Promise<void> {
       checks: { type: "boolean", default: false },
       sealed: { type: "boolean", default: false },
       fleet: { type: "boolean", default: false },
+      devices: { type: "boolean", default: false },
       membership: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
@@ -73,8 +75,9 @@ async function main(): Promise<void> {
     if (!(await runSealedSeeds(from, values.trace ? 1 : Number(values.seeds), values.trace))) process.exitCode = 1;
     return;
   }
-  if (values.access || values.fleet || values.membership) {
-    const run = values.access ? runAccessSeeds : runWholeNodes.bind(undefined, values.fleet ? "fleet" : "membership");
+  const kind = (["fleet", "membership", "devices"] as const).find((name) => values[name]);
+  if (values.access || kind !== undefined) {
+    const run = kind === undefined ? runAccessSeeds : runWholeNodes.bind(undefined, kind);
     if (!(await run(from, values.trace ? 1 : Number(values.seeds), values.trace, values.checks))) process.exitCode = 1;
     return;
   }

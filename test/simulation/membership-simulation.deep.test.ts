@@ -6,18 +6,24 @@ import { firstSeed } from "../../scripts/turns.mjs";
 
 function simulate(...args: string[]): string {
   const main = fileURLToPath(new URL("../dist/simulation/main.js", import.meta.url));
-  return spawnSync(process.execPath, [main, "--membership", ...args], { encoding: "utf8" }).stdout;
+  return spawnSync(process.execPath, [main, ...args], { encoding: "utf8" }).stdout;
 }
 
 test("a seed names a whole membership world", () => {
-  const first = simulate("--from", "2", "--trace");
+  const first = simulate("--membership", "--from", "2", "--trace");
   expect(first).toContain("caught up");
-  expect(simulate("--from", "2", "--trace")).toBe(first);
+  expect(simulate("--membership", "--from", "2", "--trace")).toBe(first);
 });
 
 test("members join, drain, leave and are removed, with restarts in every phase", () => {
-  const report = simulate("--from", String(firstSeed()), "--seeds", "200");
+  const report = simulate("--membership", "--from", String(firstSeed()), "--seeds", "200");
   expect(report).toContain("200 of 200 seeds, 0 violations");
   const restarts = ["new", "copying", "member", "leaving", "left", "removed"].map((phase) => `restart while ${phase}`);
   for (const what of ["drained", "left", "removed", ...restarts]) expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
+});
+
+test("the deletions of paired devices spare exactly the work that they have not seen", () => {
+  const report = simulate("--devices", "--from", String(firstSeed()), "--seeds", "60");
+  expect(report).toContain("60 of 60 seeds, 0 violations");
+  expect(report).toMatch(/, copy [1-9]/);
 });

@@ -13,6 +13,8 @@ export const MAP: ReturnType<typeof lwwMap<string>> = lwwMap<string>();
 export interface SiteEnvironment {
   readonly network: MemoryNetwork;
   readonly random: Random;
+  /** Without it, the sites are servers. */
+  readonly approach?: "pairs";
   linked(site: Site, peer: string): void;
 }
 
@@ -119,7 +121,8 @@ export class Site {
         return () => {};
       },
     };
-    return Object.assign(network.transport(this.name), { bans, approach: this.dials.size > 0 ? "dials" : "waits" });
+    const approach = this.#environment.approach ?? (this.dials.size > 0 ? "dials" : "waits");
+    return Object.assign(network.transport(this.name), { bans, approach });
   }
 
   #watched(store: GroupStorage): GroupStorage {
