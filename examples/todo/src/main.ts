@@ -2,19 +2,19 @@
 import { randomUUID } from "node:crypto";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
-import { type Notice, createNode, lwwMap } from "coppice";
+import { type Notice, createNode } from "coppice";
 import { levelStorage } from "coppice/level";
-import { type KeyRing, createKeyRing, reseal, sealStatus, sealed } from "coppice/sealed";
+import { type KeyRing, createKeyRing, sealed } from "coppice/sealed";
 import { KEEPER, handOverKeys } from "./handover.ts";
 import { keep } from "./keeper.ts";
 import { loadKeys, splitCode, withKeys } from "./key.ts";
+import { SET_ASIDE, itemMap, openList } from "./list.ts";
 import { adviceAfterRemoval, checkName, describeDevices, nameAfterFolder, nameOf } from "./names.ts";
 import { startNetwork } from "./network.ts";
 import { Removals } from "./removals.ts";
 
 const HELP =
-  "Type an item to add it. Commands: /done N, /delete N, /invite, /keeper, /devices, /name NAME, /rename N NAME, /unpair N, /rotate, /leave, /quit";
-const itemMap = lwwMap<{ text: string; done: boolean }>();
+  "Type an item to add it. Commands: /done N, /delete N, /clear, /invite, /keeper, /devices, /name NAME, /rename N NAME, /unpair N, /rotate, /leave, /quit";
 
 function pick<Item>(items: readonly Item[], number: string): Item {
   const item = items[Number(number) - 1];
@@ -47,7 +47,8 @@ async function runDevice(data: string, relay: string | undefined, code: string |
   const { devices, transport } = network;
   const onNotice = (notice: Notice): void => {
     if (notice.code === "DEVICE_REMOVED") adviceAfterRemoval(data).forEach(print);
-    else if (["STORAGE_FAILED", "MOVED_ASIDE"].includes(notice.code)) report(notice.message);
+    else if (notice.code === "MOVED_ASIDE") print(SET_ASIDE);
+    else if (notice.code === "STORAGE_FAILED") report(notice.message);
   };
   await using node = await createNode({ types: [type], storage: levelStorage(`${data}/node`), transport, onNotice });
   node.onPeer((event, peer) => print(`${nameOf(devices, peer)} is ${event === "join" ? "online" : "offline"}.`));
@@ -58,27 +59,21 @@ async function runDevice(data: string, relay: string | undefined, code: string |
   const removals = new Removals(devices, ring, data);
   const updateKeys = handOverKeys(node, devices, ring, removals, report);
 
-  // The list may arrive before its new key does.
-  const list = await node.open(["todo", "items"], type, { allowLocked: true });
-  const items = () => Object.entries(list.value()).toSorted(([one], [other]) => (one < other ? -1 : 1));
-  const show = (): void => {
-    print(`To do (${items().length}):`);
-    items().forEach(([, item], index) => print(`  ${index + 1}. [${item.done ? "x" : " "}] ${item.text}`));
-    if (sealStatus(list).locked > 0) print("Waiting for a new key. Keep this device and another online together.");
-  };
-  list.subscribe(show);
-
+  const list = await openList(node, ring, print);
   const encryptAgain = async (): Promise<void> => {
     await updateKeys();
-    await reseal(list, { allowLocked: true });
+    await list.reseal();
     print("The list is encrypted with a new key.");
   };
   const commands: Record<string, (number: string, ...words: string[]) => unknown> = {
     "/done": (number) => {
-      const [id, item] = pick(items(), number);
-      return list.mutate((map) => map.set(id, { ...item, done: !item.done }));
+      const [id, item] = pick(list.items(), number);
+      return list.change(id, { ...item, done: !item.done });
     },
-    "/delete": (number) => list.mutate((map) => map.delete(pick(items(), number)[0])),
+    "/delete": (number) => list.change(pick(list.items(), number)[0], undefined),
+    "/clear": () => list.clear(),
+    "/restore": () => list.takeCopies(true),
+    "/discard": () => list.takeCopies(false),
     "/invite": () => invite(removals, ring),
     "/keeper": async () => {
       const code = await removals.invite(KEEPER);
@@ -95,14 +90,13 @@ async function runDevice(data: string, relay: string | undefined, code: string |
     const [command = "", number = "", ...words] = line.split(/\s+/);
     await updateKeys();
     if (line.startsWith("/")) return (commands[command] ?? (() => print(HELP)))(number, ...words);
-    // The id sorts items by time, and is unique across devices.
-    return await list.mutate((map) => map.set(`${Date.now()}-${randomUUID()}`, { text: line, done: false }));
+    return await list.add(line);
   };
 
   await updateKeys();
   if (devices.list().length === 0) await invite(removals, ring);
   print(HELP);
-  show();
+  list.show();
   for await (const line of createInterface({ input: process.stdin })) {
     if (line.trim() === "/quit") break;
     if (line.trim() !== "") await run(line.trim()).catch(report);

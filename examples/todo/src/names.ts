@@ -22,8 +22,9 @@ export function nameOf(devices: NamedPairing, peer: string): string {
 
 export function describeDevices(node: Node, devices: NamedPairing): string[] {
   const online = new Set(node.peers().map(({ id }) => id));
-  const lines = devices.list().map(({ peer, refusesThisDevice }, index) => {
-    const absence = refusesThisDevice ? "refuses this device" : "offline";
+  const lines = devices.list().map(({ peer, refusesThisDevice, lastContactAt }, index) => {
+    const contact = lastContactAt === undefined ? "" : `, last seen ${new Date(lastContactAt).toLocaleString()}`;
+    const absence = refusesThisDevice ? "refuses this device" : `offline${contact}`;
     return `  ${index + 1}. ${nameOf(devices, peer)} (${online.has(peer) ? "online" : absence}, ${peer.slice(-6)})`;
   });
   return [`This is ${devices.label()}. It is paired with:`, ...lines];

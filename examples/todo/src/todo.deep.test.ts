@@ -240,3 +240,23 @@ test("a paired node without a key neither gets nor gives one, whatever its label
 test("the program has fewer than 150 lines", async () => {
   expect((await readFile(join(import.meta.dirname, "main.ts"), "utf8")).split("\n").length).toBeLessThan(150);
 });
+
+test("a user restores the items that another device had not seen when it cleared the list", async () => {
+  const cwd = await mkdtemp(join(tmpdir(), "coppice-todo-"));
+  onTestFinished(() => rm(cwd, { recursive: true, force: true }));
+  let first = start(cwd);
+  let second = start(cwd, ...(await invited(first, "/invite")).slice(2));
+  first.type("milk");
+  await second.shows("1. [ ] milk");
+  await quit(first);
+  second.type("/clear");
+  await quit(second);
+  first = start(cwd);
+  first.type("bread");
+  await first.shows("2. [ ] bread");
+  second = start(cwd, "--data", "todo-data/second");
+  await first.shows("Type /restore");
+  first.type("/restore\n/restore");
+  await second.shows("2. [ ] bread");
+  await first.shows("Nothing is set aside");
+});

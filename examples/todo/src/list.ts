@@ -1,0 +1,70 @@
+// The list itself. A device that clears it deletes only what it has seen: one that holds more sets its copy aside.
+import { randomUUID } from "node:crypto";
+import { type Node, type SupersededGroup, lwwMap } from "coppice";
+import { type KeyRing, reseal, sealStatus, sealed } from "coppice/sealed";
+
+export interface Item {
+  readonly text: string;
+  readonly done: boolean;
+}
+
+export interface List {
+  /** With their ids, the oldest first. */
+  items(): [string, Item][];
+  add(text: string): Promise<unknown>;
+  /** Undefined deletes the item. */
+  change(id: string, item: Item | undefined): Promise<unknown>;
+  clear(): Promise<void>;
+  /** Removes the copies that are set aside. With `restores`, their items return to the list first. */
+  takeCopies(restores: boolean): Promise<void>;
+  reseal(): Promise<unknown>;
+  show(): void;
+}
+
+export const LIST_ID: string[] = ["todo", "items"];
+export const itemMap: ReturnType<typeof lwwMap<Item>> = lwwMap<Item>();
+export const SET_ASIDE = "Another device cleared the list without having seen all of it. Type /restore or /discard.";
+
+export async function openList(node: Node, ring: KeyRing, print: (line: string) => void): Promise<List> {
+  const type = sealed(itemMap, ring);
+  // The list may arrive before its new key does.
+  const open = () => node.open(LIST_ID, type, { allowLocked: true, recreate: true });
+  const list = await open();
+  const items = () => Object.entries(list.value()).toSorted(([one], [other]) => (one < other ? -1 : 1));
+  const show = (): void => {
+    print(`To do (${items().length}):`);
+    items().forEach(([, item], index) => print(`  ${index + 1}. [${item.done ? "x" : " "}] ${item.text}`));
+    if (sealStatus(list).locked > 0) print("Waiting for a new key. Keep this device and another online together.");
+  };
+  // The first handle goes on with the new list.
+  const recreate = async (): Promise<void> => (await open()).close();
+  list.subscribe(show);
+  list.onDelete(() => void recreate().then(show, (error: unknown) => print(String(error))));
+  // A copy of the present epoch has another cause: it waits for a new key.
+  const copies = async (): Promise<SupersededGroup[]> =>
+    (await node.superseded()).filter(({ id, epoch }) => String(id) === String(LIST_ID) && epoch < list.status.epoch);
+  if ((await copies()).length > 0) print(SET_ASIDE);
+  return {
+    items,
+    show,
+    // The id sorts items by time, and is unique across devices.
+    add: (text) => list.mutate((map) => map.set(`${Date.now()}-${randomUUID()}`, { text, done: false })),
+    change: (id, item) => list.mutate((map) => void (item === undefined ? map.delete(id) : map.set(id, item))),
+    clear: () => node.delete(LIST_ID).then(recreate),
+    reseal: () => reseal(list, { allowLocked: true }),
+    async takeCopies(restores) {
+      await recreate();
+      const found = await copies();
+      if (found.length === 0) throw new Error("Nothing is set aside on this device.");
+      for (const { id, epoch, serial } of found) {
+        const copy = restores ? await node.readSuperseded(id, epoch, serial, type) : undefined;
+        await list.mutate((map) => {
+          // Another device may have restored the same items, and changed them since.
+          for (const [key, item] of Object.entries((copy?.value ?? {}) as Record<string, Item>))
+            if (!map.has(key)) map.set(key, item);
+        });
+        await node.removeSuperseded(id, epoch, serial);
+      }
+    },
+  };
+}
