@@ -2,7 +2,7 @@
 import { decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { nextStep } from "./client/protocol/writes/next-step.ts";
 import type { Level } from "./core/wire/messages.ts";
-import { FIRST_SERIAL } from "./keys/readable-copies.ts";
+import { FIRST_SERIAL, FIRST_UNREAD_SERIAL } from "./keys/readable-copies.ts";
 import { type BaseNode, openRole } from "./node/base-node.ts";
 import { type GroupFacts, groupFacts } from "./node/group-facts.ts";
 import type { Role, SaveFacts } from "./node/role.ts";
@@ -134,13 +134,15 @@ async function factsOf({ driver }: Role): Promise<readonly GroupFacts[]> {
 
 /** Such a copy is removed once the group can be decrypted again. */
 function isReadableCopy({ serial = 0 }: SupersededGroup): boolean {
-  return Math.floor(serial / FIRST_SERIAL) === 1;
+  return serial >= FIRST_SERIAL && serial < FIRST_UNREAD_SERIAL;
 }
 
 function setAsideReason(states: readonly SupersededGroup[]): string | undefined {
   const latest = states.toSorted((a, b) => a.keptAt - b.keptAt).at(-1);
   if (latest === undefined) return undefined;
   if (isReadableCopy(latest)) return "set aside: a copy of what this device could decrypt before the key changed";
+  if (Math.floor((latest.serial ?? 0) / FIRST_SERIAL) === 1)
+    return "set aside: encrypted writes that a checkpoint has replaced; open the group with the newest key";
   return `set aside: ${latest.writes?.at(-1)?.reason ?? "a copy with writes that the server lacked after a deletion or restore"}`;
 }
 

@@ -10,6 +10,7 @@
  *
  * The actor, uint sequence number, uint time and head are associated data, so a box opens only in its own place.
  * If the writer has several keys, the nonce begins with the marks of its second and its last. Releases up to 0.2.0 ignore them.
+ * A mark of the key in use fills the nonce up to its tenth byte. Releases up to 0.4.0 write random bytes there.
  */
 import { Reader, Writer, malformed } from "../codec.ts";
 import type { Stamp } from "../type.ts";
@@ -20,6 +21,8 @@ const CHECKPOINT = 2;
 
 /** The bytes that encryption adds: the nonce and the tag. */
 export const CIPHER_BYTES = 40;
+/** The bytes of a nonce that depend only on the keys. The other 112 bits are random. */
+const MARKED_BYTES = 10;
 
 /** Cryptography and randomness, which this package takes from outside. */
 export interface Cipher {
@@ -88,6 +91,12 @@ export function replaces(checkpoint: Checkpoint, box: Box): boolean {
   return box.time < time && covers.covers(box.actor, box.seq) && (!isCheckpoint(box) || covers.includes(box.covers));
 }
 
+/** Whether the nonces show that one key has encrypted both boxes. False proves nothing. */
+export function haveSameKey(one: Box, other: Box): boolean {
+  const marks = one.bytes.subarray(one.headBytes, one.headBytes + MARKED_BYTES);
+  return marks.every((byte, at) => byte === other.bytes[other.headBytes + at]);
+}
+
 /** The most bytes that a change has beside its inner delta. */
 export function overheadBytes(follows: number): number {
   // The head, the time, the count of the vector, the length of the delta; and each entry of the vector.
@@ -112,6 +121,7 @@ export class BoxKeys {
   declare successor: BoxKeys | undefined;
   /** Four bytes each of the second, the last and the first key; none for a single key. */
   readonly #marks: readonly number[];
+  #nonceStart: readonly number[] | undefined;
   readonly #associated = new Writer();
   readonly #head = new Writer();
   readonly #plain = new Writer();
@@ -145,7 +155,11 @@ export class BoxKeys {
     plain.bytes(content.delta);
     plain.raw(content.body);
     const associated = associatedData(this.#associated, at, head.peek());
-    const sealed = this.cipher.encrypt(this.list[0], plain.peek(), associated, this.#marks.slice(0, 8));
+    this.#nonceStart ??= [...this.#marks.slice(0, 8), ...this.cipher.derive(this.list[0], Uint8Array.of(1))].slice(
+      0,
+      MARKED_BYTES,
+    );
+    const sealed = this.cipher.encrypt(this.list[0], plain.peek(), associated, this.#nonceStart);
     const bytes = new Uint8Array(head.length + sealed.length);
     head.copyTo(bytes, 0);
     bytes.set(sealed, head.length);

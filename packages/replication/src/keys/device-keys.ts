@@ -42,7 +42,10 @@ export class DeviceKeys {
     devices.set(driver, this);
     this.#driver = driver;
     driver.core.register(sealedLog);
-    this.#copies = new ReadableCopies(driver, (key) => this.#readers(key));
+    this.#copies = new ReadableCopies(driver, {
+      readers: (key) => this.#readers(key),
+      hasRing: () => this.#rings.size > 0,
+    });
     for (const group of driver.core.active) this.#copies.guard(group);
     driver.core.table.onLoaded = (group) => {
       this.#copies.guard(group);

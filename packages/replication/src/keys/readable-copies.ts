@@ -1,4 +1,4 @@
-// Sets aside what a device can read of a group when a checkpoint that it cannot decrypt replaces it. The replicated state
+// Sets aside what a device may read of a group when a checkpoint that it cannot decrypt replaces it. The replicated state
 // cannot keep those boxes, since it must be equal on all nodes. The device shows the copy until the key arrives.
 import { type AnyCrdtType, type SealedState, sealedLog, sealedState } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
@@ -8,14 +8,22 @@ import { removeSuperseded } from "../node/remove-superseded.ts";
 
 /** The serials of copies are from this up to its double. Other states have a count, 32 bits of a digest, or a date. */
 export const FIRST_SERIAL: number = 2 ** 33;
+/** From here on, they are of copies that the device has not tried to read, for lack of their type. */
+export const FIRST_UNREAD_SERIAL: number = 1.5 * FIRST_SERIAL;
+
+interface ReadableCopiesEnvironment {
+  /** The types whose keys this device has for a group; undefined if its keys are not loaded yet. */
+  readers(key: string): AnyCrdtType[] | undefined;
+  hasRing(): boolean;
+}
 
 export class ReadableCopies {
   readonly #driver: Driver;
-  readonly #readers: (key: string) => AnyCrdtType[] | undefined;
+  readonly #keys: ReadableCopiesEnvironment;
 
-  constructor(driver: Driver, readers: (key: string) => AnyCrdtType[] | undefined) {
+  constructor(driver: Driver, keys: ReadableCopiesEnvironment) {
     this.#driver = driver;
-    this.#readers = readers;
+    this.#keys = keys;
   }
 
   /** Watches a group for as long as it is loaded. */
@@ -23,16 +31,29 @@ export class ReadableCopies {
     const { engine, id, key } = group;
     if (engine?.typeName !== sealedLog.name) return;
     let serial: number | undefined;
+    const store = (body: Uint8Array, at: number): void =>
+      this.#driver.core.pipeline.supersede({ ...engine.meta(), journalPosition: 0, body, serial: at });
+    const noticeLocked = (): void => {
+      const message = `group ${formatGroupId(id)} cannot be decrypted; add the newest key, or see superseded()`;
+      // An open group reports its locked writes itself.
+      if (group.handles === 0) this.#driver.notice("NO_KEY", message, { group: id });
+    };
     sealedState.guard(engine.state as SealedState, {
-      readers: () => this.#readers(key),
+      readers: () => this.#keys.readers(key),
+      hasRing: () => this.#keys.hasRing(),
+      isInUse: () => group.handles > 0,
       opened: () => this.dropNeedless(group),
+      keepUnread: (body, copy) => {
+        // With its keys loaded, the device may well have that of the checkpoint.
+        if (this.#keys.readers(key) !== undefined) return store(body, FIRST_UNREAD_SERIAL + copy);
+        noticeLocked();
+        store(body, FIRST_SERIAL + copy);
+      },
       keep: (body) => {
-        const message = `group ${formatGroupId(id)} cannot be decrypted; add the newest key, or see superseded()`;
-        // An open group reports its locked writes itself.
-        if (group.handles === 0) this.#driver.notice("NO_KEY", message, { group: id });
+        noticeLocked();
         // Tabs arrive at the same serial, and so store one copy.
         serial ??= FIRST_SERIAL + engine.vector.total();
-        this.#driver.core.pipeline.supersede({ ...engine.meta(), journalPosition: 0, body, serial });
+        store(body, serial);
       },
     });
   }
@@ -74,7 +95,7 @@ export class ReadableCopies {
     for (const [serial, body] of await this.#read(group)) {
       if (!sealedState.supersedes(state, body)) continue;
       await removeSuperseded(driver, id, epoch, serial);
-      delete state.recalled;
+      if (!sealedState.hasLockedCheckpoint(state)) delete state.recalled;
       driver.tellTick();
     }
   }

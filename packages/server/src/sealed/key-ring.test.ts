@@ -1,8 +1,11 @@
 // @module-tag deep
 import { createHash, hkdfSync } from "node:crypto";
+import { join } from "node:path";
+import { createGroupStore } from "@coppice/storage";
 import { describe, expect, it, vi } from "vitest";
 import { defineTable, openTable, transact, unchecked } from "../collections/index.ts";
-import { type GroupId, type Node, createNode, inspect, lwwMap, memoryStorage } from "../index.ts";
+import { type GroupId, type Node, createNode, gCounter, inspect, lwwMap, memoryStorage } from "../index.ts";
+import { levelStorage } from "../level/index.ts";
 import { cipher } from "./cipher.ts";
 import { type KeyRing, createKey, createKeyRing, reseal, sealStatus, sealed } from "./index.ts";
 import { ID, Keeper, until } from "./keeper.test-support.ts";
@@ -491,6 +494,60 @@ describe("a checkpoint under an unknown key", () => {
       await until(() => node.superseded()).toEqual([]);
     },
   );
+
+  it.for(["a ring", "an empty ring", "a list"])("hides nothing from %s whose type comes later", async (how) => {
+    await using keeper = await Keeper.start();
+    const [ring, newer] = [how === "a ring" ? await ringOf(K1) : createKeyRing(), await ringOf(K1)];
+    let node = await keeper.member("a", {
+      ...keeper.disk("a"),
+      types: how === "a list" ? [sealed(gCounter, [K1])] : [],
+    });
+    if (how !== "a list") await ring.attach(node);
+    const other = await (await keeper.client("b")).open(ID, sealed(map, newer));
+    const texts: string[] = [];
+    for (const generation of [0, 1, 2]) {
+      if (generation > 0) texts.push(await newer.rotate());
+      for (const round of [1, 2, 3]) {
+        await other.mutate((m) => m.set("a", `${generation}.${round}`), SENT);
+        await reseal(other, SENT);
+        await keeper.level([node]);
+      }
+      // Checkpoints without a rotation leave no copy.
+      expect(await node.superseded()).toHaveLength(generation);
+    }
+    expect(await keeper.node.superseded()).toEqual([]);
+    expect(keeper.codes("a").includes("NO_KEY")).toBe(how === "an empty ring");
+    await node.close();
+    node = await keeper.member("a", keeper.disk("a"));
+    const later = await ringOf(K1);
+    const replica = await node.open(ID, sealed(map, later));
+    expect(replica.value()).toEqual({ a: "0.3" });
+    await later.add(...texts);
+    await until(() => replica.value()).toEqual({ a: "2.3" });
+    await until(() => node.superseded()).toEqual([]);
+  });
+
+  it("hides nothing if it arrives while open reads the copies", async () => {
+    await using keeper = await Keeper.start();
+    let node = await keeper.member("a", keeper.disk("a"));
+    const replica = await node.open(ID, sealed(map, [K1]));
+    await replica.mutate((m) => m.set("a", "1"), SENT);
+    const other = await (await keeper.client("b")).open(ID, sealed(map, [K2, K1]));
+    await reseal(other, SENT);
+    await keeper.level([node]);
+    await replica.mutate((m) => m.set("own", "1"), SENT);
+    await node.close();
+    const storage = createGroupStore(levelStorage(join(keeper.directory, "a")));
+    node = await keeper.member("a", { storage, types: [sealed(map, [K1])] });
+    const list = storage.listSuperseded.bind(storage);
+    vi.spyOn(storage, "listSuperseded").mockImplementationOnce(async function* (options) {
+      yield* list(options);
+      await reseal(other, SENT);
+      await keeper.level([node]);
+    });
+    expect((await node.open(ID, sealed(map, [K1]))).value()).toEqual({ a: "1", own: "1" });
+    expect(await node.superseded()).toHaveLength(2);
+  });
 
   it("leaves no copy if the ring has got the key since the group was closed", async () => {
     await using keeper = await Keeper.start();
