@@ -1,4 +1,4 @@
-import { createNode, gCounter } from "coppice";
+import { createNode, gCounter, parseShareLink } from "coppice";
 import { libp2pTransport, pairing } from "coppice/libp2p";
 import { relays, startRelay } from "coppice/relay";
 import { expect, it } from "vitest";
@@ -22,6 +22,50 @@ describeInEngines("a page with the option relays", (engine) => {
     const count = await node.open("count", gCounter);
     await expect.poll(() => count.value()).toBe(2);
     expect(node.peers()).toMatchObject([{ isRelayed: true }]);
+    expect(device.errors).toEqual([]);
+  });
+
+  it("pairs in the leader tab, and delivers from every tab", async ({ onTestFinished }) => {
+    const listen = ["/ip4/127.0.0.1/tcp/0/ws"];
+    const relay = await startRelay({ listen, allow: "any" });
+    const [files, device] = [new PageServer(await bundlePage("relay-page.ts")), await engine.start()];
+    onTestFinished(async () => void (await Promise.all([device.remove(), files.close(), relay.close()])));
+    const url = await files.listen();
+    const openTab = async () => {
+      const tab = await device.open(url);
+      await expect.poll(() => tab.evaluate("typeof startTab")).toBe("function");
+      await tab.evaluate(`startTab(${JSON.stringify(relay.addresses()[0])})`);
+      return tab;
+    };
+    const [leader, follower] = [await openTab(), await openTab()];
+    const writeAndDeliver = "(count.mutate((counter) => counter.increment(1)), node.deliver())";
+    expect(await follower.evaluate(writeAndDeliver)).toBe(false);
+
+    const devices = pairing();
+    const transport = libp2pTransport({ admission: devices, relays: relays(relay.addresses()) });
+    const clients = libp2pTransport({ listen, allow: "any", relays: relays(relay.addresses()) });
+    await using node = await createNode({ types: [gCounter], transport, clients, onNotice() {} });
+    const count = await node.open("count", gCounter);
+    await expect.poll(() => relay.status().reservations).toBe(3);
+    const join = `devices.join(${JSON.stringify(await devices.invite())})`;
+    const attempt = (call: string) => follower.evaluate(`(async () => ${call})().catch((error) => error.message)`);
+    for (const call of [join, "devices.invite()", "devices.list()"])
+      expect(await attempt(call)).toContain("only in the leader tab: use that tab, or close the others");
+    await leader.evaluate(join);
+    expect([await follower.evaluate(writeAndDeliver), count.value()]).toEqual([true, 2]);
+    expect([await leader.evaluate(writeAndDeliver), count.value()]).toEqual([true, 3]);
+    expect(await attempt("node.deliver({ signal: AbortSignal.abort(new Error('stop')) })")).toBe("stop");
+
+    await leader.close();
+    await expect.poll(() => attempt("devices.list()")).toMatchObject([{ peer: node.id }]);
+    expect(await follower.evaluate("devices.invite().then((code) => devices.revoke(code))")).toBe(true);
+    await expect.poll(() => follower.evaluate("node.deliver()")).toBe(true);
+    expect([await follower.evaluate(writeAndDeliver), count.value()]).toEqual([true, 4]);
+
+    // A share link from before the relay names the node's first id. Only pages meet that in a Noise handshake.
+    const { link } = await node.share("count", "read");
+    const [port, second] = parseShareLink(link).addresses.at(-1)?.split("/p2p/") ?? [];
+    expect(await follower.evaluate(`visit("${link}", "${port}/p2p/${node.id}")`)).toBe(second);
     expect(device.errors).toEqual([]);
   });
 });

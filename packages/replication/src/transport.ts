@@ -41,6 +41,8 @@ export interface TransportEvents {
   delivered?(): void;
   /** Reports that a part of a large frame has arrived, so that the node does not take a slow peer for a silent one. */
   arriving?(link: Link): void;
+  /** @internal The peer has credited bytes. Of those passed to `send`, about `pendingBytes` have yet to arrive. */
+  credited?(link: Link, pendingBytes: number): void;
   /** The link's queue is below its mark again after `send` returned false. */
   drained(link: Link): void;
   /** Reports an event that ended no link, such as a refused peer or a dial that will be retried. */
@@ -54,6 +56,8 @@ export interface TransportContext {
   readonly id?: PeerId | undefined;
   /** For the transport of `clients`: the addresses of that other transport. */
   readonly memberAddresses?: readonly string[] | undefined;
+  /** @internal Whether the node is a client. */
+  readonly isClient?: boolean;
   /** 16 hexadecimal digits, fresh for this process. */
   readonly incarnation: string;
   /** A small secret kept with the node's data, such as a private key. */
@@ -126,6 +130,8 @@ export interface Transport {
    * that were always alone, this tells which one joins the other.
    */
   readonly approach?: "waits" | "dials" | "pairs";
+  /** @internal Whether a connection to a peer without a link is being made, and is making progress. */
+  readonly isConnecting?: boolean;
   /** Ends all links and listeners; idempotent. */
   stop(): Promise<void>;
 }

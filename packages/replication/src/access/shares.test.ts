@@ -2,6 +2,7 @@ import { gCounter } from "@coppice/crdt";
 import { createGroupStore, memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
 import { libp2pTransport } from "../libp2p/index.ts";
+import { relays, startRelay } from "../libp2p/relay/index.ts";
 import { createMemoryNetwork } from "../memory/memory-transport.ts";
 import type { Node } from "../member/node.ts";
 import type { NodeOptions } from "../node/node-options.ts";
@@ -35,6 +36,33 @@ test("a link gives one right over libp2p, until it is revoked", async () => {
   });
   expect([await owner.unshare(id), await owner.unshare(id)]).toEqual([true, false]);
   await expect.poll(() => guest.login).toBe("refused");
+});
+
+test.for(["gains", "loses"])("a direct address works after the node %s a relay", { tags: "deep" }, async (change) => {
+  const listen = ["/ip4/127.0.0.1/tcp/0"];
+  const relay = await startRelay({ listen, allow: "any" });
+  onTestFinished(() => relay.close());
+  const backend = memoryStorage();
+  const startOwner = async (hasRelay: boolean, storage = backend) => {
+    const transport = () =>
+      libp2pTransport({ listen, allow: "any", ...(hasRelay && { relays: relays(relay.addresses()) }) });
+    const node = await start({ storage: createGroupStore(storage), transport: transport(), clients: transport() });
+    const { addresses, credential } = parseShareLink((await node.share("a", "write")).link);
+    const [port, id] = addresses.at(-1)?.split("/p2p/") ?? [];
+    return { node, credential, port, id };
+  };
+  const { node, credential, id } = await startOwner(change === "loses");
+  await node.close();
+  const [owner, stranger] = [await startOwner(change === "gains"), await startOwner(false, memoryStorage())];
+  expect(owner.id).not.toBe(id);
+  const guest = await start({ transport: libp2pTransport(), credential });
+  await expect(guest.connect(`${stranger.port}/p2p/${id}`)).rejects.toThrow("another peer responds there");
+  await guest.connect(`${owner.port}/p2p/${id}`);
+  const shared = await guest.open("a", gCounter);
+  await shared.mutate((counter) => counter.increment(2), { ack: { replicas: 1 }, timeoutMs: 60_000 });
+  expect((await owner.node.open("a", gCounter)).value()).toBe(2);
+  const member = await start({ transport: libp2pTransport() });
+  await expect(member.connect(`${owner.port}/p2p/${id}`)).rejects.toThrow("another peer responds there");
 });
 
 test("shares and their revocations outlive a restart; secrets are not stored, and end in time", async () => {

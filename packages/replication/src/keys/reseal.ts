@@ -4,16 +4,22 @@ import { formatGroupId } from "@coppice/storage";
 import { ReplicationError } from "../error.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
 import type { LocalRole } from "../node/local-role.ts";
+import type { Driver } from "../node/driver.ts";
+import { whenStalled } from "../node/stalled-transfers.ts";
 import type { Layered } from "../replica/layer.ts";
 import { Replica } from "../replica/replica.ts";
 import type { MutateOptions } from "../replica/write.ts";
+import type { TabDriver } from "../tabs/tab-driver.ts";
 import type { PeerId } from "../transport.ts";
+import { WAIT_MS } from "../waiting.ts";
 import { DeviceKeys } from "./device-keys.ts";
 
 type AnyReplica = Replica<unknown, unknown>;
 
 /** A device that lacks the new key may go on writing, and then no pass is the last. */
 const PASSES_MAX = 10;
+/** Just below the timeout of a step, so that a step during which nothing has moved is not repeated. */
+const QUIET_MS = 0.9 * WAIT_MS;
 
 /**
  * With `ack.replicas`, every peer that is linked at the start, or links during the call, is *due* in the next pass, even if its
@@ -43,7 +49,7 @@ export async function resealGroups(
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const due = typeof options.ack === "object" ? [...unread] : undefined;
       unread.clear();
-      await layer?.openAll?.(options, due, allowLocked);
+      if (layer) await whileTransferring(role.driver, options, () => layer.openAll?.(options, due, allowLocked));
       const wereOld = await Promise.all(replicas().map((each) => resealGroup(each, options, due, allowLocked, !pass)));
       if (!due || (!unread.size && !wereOld.includes(true) && !countOld())) return;
     }
@@ -52,6 +58,32 @@ export async function resealGroups(
   }
   const cause = "new peers or writes under an old key keep arriving; give every device the new key";
   throw new ReplicationError("TIMEOUT", `reseal did not finish in ${PASSES_MAX} passes: ${cause}`);
+}
+
+/** Repeats a step that reaches the default timeout while content is crossing a link. */
+async function whileTransferring(
+  driver: Driver,
+  { timeoutMs }: MutateOptions,
+  step: (isRepeat: boolean) => PromiseLike<unknown> | undefined,
+): Promise<unknown> {
+  if (timeoutMs !== undefined) return await step(false);
+  const watching = new AbortController();
+  const { signal } = watching;
+  const end = (): void => watching.abort();
+  const { link } = driver as Partial<TabDriver>;
+  // A holder that runs a released version rejects the call.
+  (link?.call("whenStalled", [QUIET_MS], signal) ?? whenStalled(driver, QUIET_MS, signal)).then(end, end);
+  try {
+    for (let isRepeat = false; ; isRepeat = true) {
+      try {
+        return await step(isRepeat);
+      } catch (error) {
+        if (signal.aborted || !(error instanceof ReplicationError) || error.code !== "TIMEOUT") throw error;
+      }
+    }
+  } finally {
+    end();
+  }
 }
 
 /** Returns whether the group had something under an old key. With `compacts`, it gets a checkpoint even if it had not. */
@@ -73,7 +105,7 @@ async function resealGroup(
   const peers = !group || "holder" in driver ? role.peers() : driver.core.peersOf(group);
   // A server of a fleet has none either: what the others have written is in the database.
   const from = typeof ack === "object" ? ack.replicas : peers.length || "findBelow" in role ? 1 : 0;
-  if (from) await host.readBarrier({ ...wait, from }, due);
+  if (from) await whileTransferring(driver, options, () => host.readBarrier({ ...wait, from }, due));
   device.refresh(key);
   const state = host.engine().state as SealedState;
   // Release 0.2.0, which has only lists, promises that a stranger's writes under a wrong key stop nobody.
@@ -88,7 +120,7 @@ async function resealGroup(
   // A write that changes nothing still waits until the peers have the state, which may include a checkpoint that is on its way.
   const write = replica.mutate(() => (isOld || compacts ? sealedState.reseal(state) : () => true), options);
   write.result();
-  await write;
+  await whileTransferring(driver, options, (isRepeat) => (isRepeat ? replica.mutate(() => {}, options) : write));
   if (write.result(host.loaded?.state as SealedState | undefined)) return isOld;
   throw new ReplicationError("WRITE_REFUSED", `${failure}: a write was refused; keep the old keys, and try again`);
 }

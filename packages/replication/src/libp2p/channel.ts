@@ -40,6 +40,8 @@ export interface ChannelEvents {
   control(type: FrameType, body: Uint8Array): void;
   /** A part of a data frame has arrived. */
   arriving?(): void;
+  /** See `TransportEvents.credited`. */
+  credited?(pendingBytes: number): void;
   drained(): void;
   /** The stream has ended, or the other side broke the format, which `problem` says. */
   ended(problem: Error | undefined): void;
@@ -267,6 +269,7 @@ export class Channel {
       return this.#events.arriving?.();
     }
     window.credit(decodeCredit(body, window.inFlight));
+    this.#events.credited?.(window.inFlight + this.#outgoing.bytes);
     this.#scheduleFlush();
   }
 

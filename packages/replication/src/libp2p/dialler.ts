@@ -7,6 +7,8 @@ import { unref } from "#platform";
 import { ReplicationError } from "../error.ts";
 import type { Link, PeerId } from "../transport.ts";
 import { endpointOf, parseHint, peerOf, relayLimited, withoutPeer } from "./address.ts";
+import { dialWithAlias, isOtherPeer } from "./alias.ts";
+import { DialProgress, type OnDialEvent } from "./dial-progress.ts";
 import { DuplicateLinkError } from "./link-table.ts";
 import { isRelayed } from "./reach.ts";
 
@@ -42,8 +44,10 @@ export interface DiallerOptions {
   readonly relays?: readonly string[] | undefined;
   /** See `Admission.advice`. */
   readonly advice?: string | undefined;
+  /** See `alias.ts`. Never among members, since one could outlast its removal under another id. */
+  readonly acceptsAliases?: boolean | undefined;
   /** Makes an encrypted connection of its own for each call. */
-  dial(address: Multiaddr, signal: AbortSignal): Promise<Connection>;
+  dial(address: Multiaddr, signal: AbortSignal, onProgress: OnDialEvent): Promise<Connection>;
   openStream(connection: Connection, signal: AbortSignal): Promise<Stream>;
   /** Resolves when the stream is the link. */
   open(stream: Stream, connection: Connection): Promise<Link>;
@@ -87,6 +91,8 @@ interface Target {
   /** Dialled whenever there is no link: configured, or reached once. */
   kept: boolean;
   attempt: AbortController | undefined;
+  /** Of the latest attempt. */
+  progress?: DialProgress;
   timer: NodeJS.Timeout | undefined;
   /** Attempts and lost links, which make the pauses longer. */
   failures: number;
@@ -108,6 +114,17 @@ export class Dialler {
 
   constructor(options: DiallerOptions) {
     this.#options = options;
+  }
+
+  /** Whether a dial of a peer without a link is making progress. */
+  get isAdvancing(): boolean {
+    for (const { attempt, progress, peer, missed, refusals } of this.#targets.values()) {
+      if (attempt === undefined || progress?.isAdvancing !== true) continue;
+      if (peer !== undefined && this.#options.linkTo(peer) !== undefined) continue;
+      // A relay answers every redial of a peer that is offline, so after a failure only the peer's own answer counts.
+      if (missed === 0 || (progress.hasConnected && refusals === 0)) return true;
+    }
+    return false;
   }
 
   /** Dials an address from now on, whatever comes of the first attempt. */
@@ -334,7 +351,8 @@ export class Dialler {
   }
 
   async #dial(target: Target, signal: AbortSignal): Promise<Link> {
-    const { dial, openStream, open, admit, isBanned } = this.#options;
+    const { dial, openStream, open, admit, isBanned, acceptsAliases } = this.#options;
+    const progress = (target.progress = new DialProgress());
     // An address without an id is tried: another peer may be there by now.
     const named = peerOf(target.address);
     if (named !== undefined && isBanned(named)) throw banned(named);
@@ -344,12 +362,17 @@ export class Dialler {
       const link = this.#standing(target);
       if (link !== undefined) return link;
     }
-    const connection = await dial(target.address, signal);
+    const connect = (address: Multiaddr): Promise<Connection> => dial(address, signal, progress.onEvent);
+    const connection = await (acceptsAliases
+      ? dialWithAlias(target.address, signal, connect)
+      : connect(target.address));
+    progress.hasConnected = true;
+    progress.step();
     const peer = connection.remotePeer.toString();
     if (this.#isWanted(target)) {
       target.peer = peer;
       // A peer dialled because of a hint is admitted for another reason, which may end.
-      if (target.origin === "wanted") admit(peer);
+      if (target.origin === "wanted" || (acceptsAliases && peer !== named)) admit(peer);
     }
     if (isBanned(peer)) {
       abortQuietly(connection, banned(peer));
@@ -404,7 +427,7 @@ export class Dialler {
       if (relayed.addresses.includes(target.address.toString()) || !isExhausted(target)) return this.#redial(target);
       return this.#drop(target);
     }
-    const failure = this.#explain(target, error, peerWasReached && !timedOut);
+    const failure = this.#explain(target, error, peerWasReached && !timedOut && !isOtherPeer(error));
     target.refusals = failure.code === "NOT_ADMITTED" && failure.cause !== undefined ? target.refusals + 1 : 0;
     if (failure.code === "NOT_ADMITTED" && target.peer !== undefined) {
       this.#options.refused?.(target.peer, `${withoutPeer(target.address)}/p2p/${target.peer}`);
@@ -440,8 +463,7 @@ export class Dialler {
     }
     // All that a browser tells a page is an event.
     if (problem.includes("[object ")) problem = "the WebSocket did not open, and browsers do not reveal why";
-    // libp2p passes on no more of this error than its message.
-    if (/unexpected peer/i.test(problem)) problem = "another peer responds there";
+    if (isOtherPeer(error)) problem = "another peer responds there";
     // What answers there does not speak our way: another program, or a node of a network with another key.
     else if (name === "EncryptionFailedError" || name === "TimeoutError") {
       problem += "; is a node listening there, and do both have the same network key, or none?";

@@ -3,6 +3,7 @@ import type { Connection } from "@libp2p/interface";
 import type { Multiaddr } from "@multiformats/multiaddr";
 import type { Libp2p } from "libp2p";
 import type { PeerId, TransportContext } from "../transport.ts";
+import type { OnDialEvent } from "./dial-progress.ts";
 
 /** The part of a libp2p node that Coppice's protocols use. */
 export type HostNode = Pick<Libp2p, "peerId" | "handle" | "getConnections" | "addEventListener">;
@@ -20,7 +21,7 @@ export interface Host {
   /** Where the node can be dialled, each address with its peer id. */
   addresses(): readonly string[];
   /** The caller may abort the connection without affecting other callers. */
-  dial(address: Multiaddr, signal: AbortSignal): Promise<Connection>;
+  dial(address: Multiaddr, signal: AbortSignal, onProgress?: OnDialEvent): Promise<Connection>;
   /** Called once the protocols are registered. */
   start(): Promise<void>;
   /** Reports the addresses of peers in the local network until `stop`. */

@@ -10,12 +10,13 @@ import type { Transport, TransportContext } from "../transport.ts";
 import { abortQuietly } from "./abort-quietly.ts";
 import { parseAnnounceAddress, parseDialAddress, parseListenAddress } from "./address.ts";
 import type { PeerOptions } from "./admission-types.ts";
+import { serveAlias } from "./alias.ts";
 import type { Gate, Host } from "./host.ts";
 import { type LinkOptions, atLeast, checkPeerOptions } from "./link-options.ts";
 import { LinkTransport } from "./link-transport.ts";
 import type { LocalDiscovery } from "./local-discovery.ts";
 import { parseNetworkKey, swarmKey } from "./network-key.ts";
-import { cannotListen, createIdentity, createNode, dialAlone, identityAt } from "./node.ts";
+import { cannotListen, createIdentity, createNode, dialAlone, identitiesAt } from "./node.ts";
 import { isRelayed } from "./reach.ts";
 import type { RelayClient, RelayClientFactory } from "./relay-client.ts";
 import type { Relays } from "./relays-option.ts";
@@ -94,7 +95,7 @@ const MDNS_MS = 10_000;
 const UNUSED_MS_MAX = 20_000;
 
 async function openHost(options: CheckedOptions, context: TransportContext, gate: Gate): Promise<Host> {
-  const privateKey = await identityAt(options.relays?.addresses ?? [], context);
+  const { privateKey, alias } = await identitiesAt(options.relays?.addresses ?? [], context);
   const client = options.relays?.createClient({
     notice: (code, message) => context.events.notice(code, message),
     reserved: (relay) => gate.relayIsBack(relay),
@@ -120,13 +121,14 @@ async function openHost(options: CheckedOptions, context: TransportContext, gate
     relays: relays?.addresses,
     renewIdentity: () => createIdentity(context),
     addresses: () => node.services.ownAddresses.list(),
-    async dial(address, signal) {
+    async dial(address, signal, onProgress) {
       // A peer with a lent node may report addresses of other transports.
       parseDialAddress(address.toString());
       if (client === undefined && isRelayed(address.toString())) throw needsRelays(address);
-      return dialAlone(node, address, signal);
+      return dialAlone(node, address, signal, onProgress);
     },
     async start() {
+      await serveAlias(node, alias);
       await Promise.resolve(node.start()).catch(fail);
       client?.start(node);
     },

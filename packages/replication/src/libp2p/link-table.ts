@@ -84,6 +84,11 @@ export class LinkTable {
     return this.#up.size;
   }
 
+  /** Whether a peer without a link has a stream that is about to become one, whichever side has dialled. */
+  get isGreeting(): boolean {
+    return [...this.#sessions].some(({ peer, link }) => link === undefined && !this.#up.has(peer));
+  }
+
   /** The linked peers. */
   peers(): readonly PeerId[] {
     return [...this.#up.keys()];
@@ -137,6 +142,9 @@ export class LinkTable {
     control: (session, type, body) => this.#onControl(session, type, body),
     arriving: ({ state, link }) => {
       if (state === "up" && link !== undefined) this.#options.events.arriving?.(link);
+    },
+    credited: ({ state, link }, pendingBytes) => {
+      if (state === "up" && link !== undefined) this.#options.events.credited?.(link, pendingBytes);
     },
     drained: (session) => {
       if (session.state === "up" && session.link !== undefined) this.#options.events.drained(session.link);

@@ -232,6 +232,10 @@ export class LinkTransport implements Transport {
     return this.#dialled.size + this.#options.peers.length > 0 ? "dials" : "waits";
   }
 
+  get isConnecting(): boolean {
+    return this.#running !== undefined && (this.#running.dialler.isAdvancing || this.#running.table.isGreeting);
+  }
+
   get bans(): Transport["bans"] {
     return this.#options.admission?.roll;
   }
@@ -345,8 +349,9 @@ export class LinkTransport implements Transport {
     const dialler: Dialler = new Dialler({
       self,
       relays: host.relays,
+      acceptsAliases: context.isClient,
       advice: this.#options.admission?.advice,
-      dial: (address, signal) => host.dial(address, signal),
+      dial: (address, signal, onProgress) => host.dial(address, signal, onProgress),
       openStream: (connection, signal): Promise<Stream> => connection.newStream(this.#protocols(), { signal }),
       open: (stream, connection: Connection) => table.open(stream, connection),
       linkTo: (peer) => table.linkTo(peer),

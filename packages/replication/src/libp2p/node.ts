@@ -13,6 +13,7 @@ import { encrypters, transports } from "#stack";
 import { concatBytes, sha256, utf8ToBytes } from "../bytes.ts";
 import { ReplicationError } from "../error.ts";
 import type { TransportContext } from "../transport.ts";
+import type { OnDialEvent } from "./dial-progress.ts";
 import { muxer } from "./muxer.ts";
 import { protectorOf } from "./network-protector.ts";
 import { type AddressedNode, OwnAddresses } from "./own-addresses.ts";
@@ -96,7 +97,12 @@ function listenTrouble(error: unknown): string {
 /** What a libp2p node has beyond its interface; the tests of dialling depend on it. */
 interface NodeInternals {
   readonly components: {
-    readonly transportManager: { dial(address: Multiaddr, options: { signal: AbortSignal }): Promise<Connection> };
+    readonly transportManager: {
+      dial(
+        address: Multiaddr,
+        options: { signal: AbortSignal; onProgress: OnDialEvent | undefined },
+      ): Promise<Connection>;
+    };
   };
 }
 
@@ -104,9 +110,14 @@ interface NodeInternals {
  * Opens a new connection to exactly one address. This bypasses libp2p's dial queue, which joins all dials of one peer id
  * and tries their addresses in turn, so that a silent address delays the others and makes them fail with its timeout.
  */
-export async function dialAlone(node: Libp2p, address: Multiaddr, signal: AbortSignal): Promise<Connection> {
+export async function dialAlone(
+  node: Libp2p,
+  address: Multiaddr,
+  signal: AbortSignal,
+  onProgress?: OnDialEvent,
+): Promise<Connection> {
   signal.throwIfAborted();
-  return (node as Libp2p & NodeInternals).components.transportManager.dial(address, { signal });
+  return (node as Libp2p & NodeInternals).components.transportManager.dial(address, { signal, onProgress });
 }
 
 /** The node's private key, made on the first start. Fails with `STORAGE_FAILED` if the stored one is unreadable. */
@@ -124,13 +135,18 @@ export async function loadIdentity(context: Secrets): Promise<PrivateKey> {
 /**
  * The key of a transport. A relay keeps one reservation for each peer id, so a transport of clients that shares a relay with
  * the node's other transport needs a second id. Its key is derived, and so is restored and renewed together with the first.
+ * `alias` returns the one of the two that is not in use.
  */
-export async function identityAt(relays: readonly string[], context: TransportContext): Promise<PrivateKey> {
+export async function identitiesAt(
+  relays: readonly string[],
+  context: TransportContext,
+): Promise<{ readonly privateKey: PrivateKey; readonly alias: () => Promise<PrivateKey> }> {
   const own = await loadIdentity(context);
   const circuits = relays.map((relay) => `/${relay.split("/").at(-1)}/p2p-circuit/p2p/${own.publicKey.toString()}`);
   const isTaken = context.memberAddresses?.some((address) => circuits.some((circuit) => address.endsWith(circuit)));
-  if (isTaken !== true) return own;
-  return generateKeyPairFromSeed("Ed25519", sha256(concatBytes(utf8ToBytes("coppice clients 1"), own.raw)));
+  const second = (): Promise<PrivateKey> =>
+    generateKeyPairFromSeed("Ed25519", sha256(concatBytes(utf8ToBytes("coppice clients 1"), own.raw)));
+  return isTaken === true ? { privateKey: await second(), alias: async () => own } : { privateKey: own, alias: second };
 }
 
 /** Stores a new private key in place of any former one. */

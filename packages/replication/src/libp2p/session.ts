@@ -12,6 +12,7 @@ export interface SessionEvents {
   delivered(): void;
   control(session: Session, type: FrameType, body: Uint8Array): void;
   arriving(session: Session): void;
+  credited(session: Session, pendingBytes: number): void;
   drained(session: Session): void;
   ended(session: Session, problem: Error | undefined): void;
 }
@@ -54,6 +55,7 @@ export class Session {
       delivered: () => events.delivered(),
       control: (type, body) => events.control(this, type, body),
       arriving: () => events.arriving(this),
+      credited: (pendingBytes) => events.credited(this, pendingBytes),
       drained: () => events.drained(this),
       ended: (problem) => events.ended(this, problem),
     });

@@ -13,7 +13,7 @@ export async function withDeadline<Result>(
   driver: Driver,
   { timeoutMs, signal, onProgress }: DeadlineOptions,
   timedOut: (obstacle: string | undefined) => Error,
-  run: (options: Pick<DrainOptions, "signal" | "onProgress">) => Promise<Result>,
+  run: (options: Pick<DrainOptions, "signal" | "onProgress" | "onTransfer">) => Promise<Result>,
 ): Promise<Result> {
   const controller = new AbortController();
   let obstacle: string | undefined;
@@ -21,15 +21,18 @@ export async function withDeadline<Result>(
   const startTimer = (): (() => void) =>
     driver.startTimer(timeoutMs ?? STALLED_MS, () => controller.abort(timedOut(obstacle)));
   let stopTimer = startTimer();
+  const extend = (): void => {
+    if (timeoutMs !== undefined) return;
+    stopTimer();
+    stopTimer = startTimer();
+  };
   const stopListening = onAbort(signal, () => controller.abort(signal?.reason));
   try {
     return await run({
       signal: controller.signal,
+      onTransfer: extend,
       onProgress(progress) {
-        if (timeoutMs === undefined && progress.done > confirmed) {
-          stopTimer();
-          stopTimer = startTimer();
-        }
+        if (progress.done > confirmed) extend();
         confirmed = Math.max(confirmed, progress.done);
         obstacle = progress.obstacle;
         onProgress?.(progress);

@@ -4,6 +4,7 @@ import { nextTurn } from "@coppice/storage/basics";
 import type { GroupView } from "../core/directory/group.ts";
 import type { MemberProtocol } from "../core/member-protocol.ts";
 import type { Peer } from "../core/peers/peer.ts";
+import { TransferWatch } from "../core/peers/transfer-watch.ts";
 import type { Handover } from "../core/sync/handover.ts";
 import type { Driver } from "../node/driver.ts";
 import type { PeerId } from "../transport.ts";
@@ -26,6 +27,8 @@ export interface DrainOptions {
   /** Whether a member without a link counts for the domains that it has confirmed, and that have not changed since. */
   readonly countsDeparted?: boolean;
   onProgress(progress: DrainProgress): void;
+  /** Content is crossing the link to a peer that has yet to confirm. */
+  onTransfer?(): void;
 }
 
 export interface DrainProgress {
@@ -114,12 +117,16 @@ class DrainRound {
   async run(): Promise<DrainResult> {
     const [driver, { signal }] = [this.#driver, this.#options];
     const stopListening = this.#members.onVector((peer, vector) => this.#handovers.get(peer)?.onVector(peer, vector));
+    let keys: ReadonlySet<string> | undefined;
+    const transfers = new TransferWatch((key) => (keys ??= new Set([...this.#keys.values()].flat())).has(key));
     try {
       for (;;) {
         driver.checkOpen();
         this.#followLinks();
         for (const [peer, handover] of this.#handovers) handover.advance(peer);
         driver.core.flush();
+        const awaited = [...this.#handovers].flatMap(([peer, { left }]) => (left > 0 ? [peer] : []));
+        if (transfers.hasAdvanced(awaited)) this.#options.onTransfer?.();
         const progress = this.#progress();
         this.#options.onProgress(progress);
         if (progress.obstacle === undefined)

@@ -128,15 +128,15 @@ export class Node extends BaseNode {
 
   /**
    * Waits until the connected members have confirmed every group and deletion that this node holds (*preview*). Like
-   * `Replica.synced`, it waits briefly for a first connection. Resolves to false if no member is connected, or if none of them
-   * replicates one of its domains.
+   * `Replica.synced`, it waits for a connection that is being made. Resolves to false if no member is connected, or if none of
+   * them replicates one of its domains. With shared tabs, it works in every tab of a member.
    *
    * Rejects with `TIMEOUT`, `STORAGE_FAILED`, `CLOSED`, the signal's reason, or `INVALID_OPTIONS` on a node that is not a member.
    */
   async deliver(options: DeliverOptions = {}): Promise<boolean> {
     this.#driver.checkOpen();
     checkWait("deliver", options as WaitOptions);
-    return await deliver(this.#services, options);
+    return await (this.#inquiries.deliver?.(options.timeoutMs, options.signal) ?? deliver(this.#services, options));
   }
 
   /**

@@ -355,6 +355,7 @@ export class Driver {
       },
       delivered: () => this.core.endTick(),
       arriving: (link) => this.core.arriving(link),
+      credited: (link, pendingBytes) => this.core.peers.get(link.peer)?.credited(pendingBytes),
       drained: (link) => this.core.drained(link),
       notice: (code, message, peer) => this.notice(code, message, peer === undefined ? {} : { peer }),
       damaged: ({ id, record, action, reason }) => {

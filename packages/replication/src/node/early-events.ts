@@ -18,6 +18,7 @@ export class EarlyEvents {
     frame: (link, bytes) => this.#pass((target) => target.frame(link, bytes)),
     delivered: () => this.#target?.delivered?.(),
     arriving: (link) => this.#target?.arriving?.(link),
+    credited: (link, pendingBytes) => this.#target?.credited?.(link, pendingBytes),
     drained: (link) => this.#pass((target) => target.drained(link)),
     notice: (code, message, peer) => this.#pass((target) => target.notice(code, message, peer)),
     damaged: (damage) => this.#pass((target) => target.damaged(damage)),

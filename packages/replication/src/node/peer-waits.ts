@@ -5,7 +5,7 @@ import { waitFor } from "../waiting.ts";
 import { Watchers } from "../watchers.ts";
 import type { Driver } from "./driver.ts";
 
-/** A node without a link to a peer with the same interest counts as alone this long after its start. */
+/** A node without a link to a peer with the same interest counts as alone this long after its start, unless it is connecting. */
 export const ALONE_AFTER_MS = 2000;
 /** A device that has just accepted a code is reachable, but a link through a relay takes several round trips. */
 const AFTER_PAIRING_MS = 10_000;
@@ -72,7 +72,10 @@ export class PeerWaits {
   expectsLink(): boolean {
     const now = performance.now();
     const isStarting = now - this.#startedAt < ALONE_AFTER_MS || now - this.#pairedAt < AFTER_PAIRING_MS;
-    return isStarting || this.#driver.interruptions.isRecent || this.#conditions.expectsLink();
+    const { options, interruptions } = this.#driver;
+    return (
+      isStarting || options.transport?.isConnecting === true || interruptions.isRecent || this.#conditions.expectsLink()
+    );
   }
 
   /** Resolves at a change of the links, or at an event that `subscribe` has subscribed to. */

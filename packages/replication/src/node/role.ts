@@ -102,6 +102,8 @@ export interface Inquiries {
   verify(id: GroupId, deadline: Deadline): Promise<VerificationReport>;
   collect(id: GroupId, mode: CollectMode, deadline: Deadline): Promise<CollectionReport>;
   holders(id: GroupId, deadline: Deadline): Promise<readonly PeerId[]>;
+  /** Of a tab, whose own core has no peers. */
+  deliver?(timeoutMs: number | undefined, signal: AbortSignal | undefined): Promise<boolean>;
   lags(group: Group | undefined): readonly Lag[];
   /** The linked peers, or those that replicate a group. */
   linked(group: Group | undefined): readonly PeerId[];
@@ -111,8 +113,8 @@ export interface Inquiries {
 export interface TabCalls {
   /** Calls a method of the leader tab's node. */
   call<Result>(
-    method: "verify" | "collect" | "holders",
-    id: GroupId,
+    method: "verify" | "collect" | "holders" | "deliver",
+    argument: unknown,
     signal: AbortSignal | undefined,
     options: object,
   ): Promise<Result>;

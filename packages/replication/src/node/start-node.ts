@@ -120,6 +120,7 @@ async function startOn<Store extends BaseGroupStorage, Made>(
   const context: TransportContext = {
     events: early.events,
     incarnation,
+    isClient,
     readSecret: (name) => storage.readSecret(name),
     writeSecret: (name, bytes) => storage.writeSecret(name, bytes),
   };

@@ -22,6 +22,7 @@ import type { ReadLevel } from "../core/sync/member-reads.ts";
 import { knowBelowHere, selectBelowHere } from "../node/groups-below.ts";
 import { tryToLoad } from "../node/groups.ts";
 import type { Role } from "../node/role.ts";
+import { whenStalled } from "../node/stalled-transfers.ts";
 import { invalid } from "../option-checks.ts";
 import { type ReadBarrierOptions, checkLoaded } from "../replica/group-host.ts";
 import { keptStates } from "../replica/superseded.ts";
@@ -175,6 +176,10 @@ export class HolderCalls {
     return this.#of(key).host.readBarrier({ ...options, signal }, due);
   }
 
+  whenStalled(signal: AbortSignal, quietMs: number): Promise<void> {
+    return whenStalled(this.#driver, quietMs, signal);
+  }
+
   /** Holds all below an id for as long as the call lasts. */
   async select(signal: AbortSignal, id: GroupId): Promise<void> {
     await whenAborted(signal).then(selectBelowHere(this.#role, id));
@@ -193,7 +198,8 @@ export class HolderCalls {
   node(signal: AbortSignal, method: Forwarded, argument: unknown, options: object): unknown {
     const { node } = this.#environment;
     if (!(method in node)) throw invalid(`the leader tab lacks ${method}: use createNode in every tab`);
-    return Reflect.apply(Reflect.get(node, method), node, [argument, { ...options, signal }]);
+    const last = { ...options, signal };
+    return Reflect.apply(Reflect.get(node, method), node, method === "deliver" ? [last] : [argument, last]);
   }
 
   /** The former holder knew the user. Offline, this one would ask only after a write, when the next user may have signed in. */

@@ -82,6 +82,7 @@ export type Forwarded =
   | "verify"
   | "collect"
   | "holders"
+  | "deliver"
   | "snapshot"
   | "sync"
   | "connect"

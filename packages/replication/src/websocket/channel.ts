@@ -137,6 +137,7 @@ export class Channel {
     }
     if (!/^\d{1,10}$/.test(text) || Number(text) > this.#window.inFlight) return this.end("reset");
     this.#window.credit(Number(text));
+    this.#events.credited?.(this.link, this.#window.inFlight);
     this.#reportRoom();
   }
 

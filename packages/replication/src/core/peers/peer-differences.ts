@@ -9,6 +9,7 @@ import type { Section } from "../directory/section.ts";
 import type { Dependency } from "../events/run.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
 import { describe } from "./sync-watch.ts";
+import { TransferWatch } from "./transfer-watch.ts";
 
 /** Comparisons with a peer that find a group different without any progress, before a notice `STUCK`. */
 const STUCK_COMPARISONS = 5;
@@ -30,6 +31,8 @@ interface Difference {
   rounds: number;
   oursTotal: number;
   theirsTotal: number;
+  /** Since the first of those comparisons. */
+  transfers?: TransferWatch | undefined;
   isStuck: boolean;
 }
 
@@ -78,7 +81,10 @@ export class PeerDifferences {
     const [oursTotal, theirsTotal] = [group.vector.total(), theirs?.total() ?? 0];
     const isBehind = theirs === undefined || !group.vector.includes(theirs);
     const hasMoved = isBehind ? oursTotal !== difference.oursTotal : theirsTotal !== difference.theirsTotal;
-    difference.rounds = hasMoved ? 0 : difference.rounds + 1;
+    difference.transfers = hasMoved
+      ? undefined
+      : (difference.transfers ?? new TransferWatch((key) => key === group.key));
+    difference.rounds = hasMoved || difference.transfers?.hasAdvanced([peer]) ? 0 : difference.rounds + 1;
     difference.oursTotal = oursTotal;
     difference.theirsTotal = theirsTotal;
     if (hasMoved) return this.#moves(peer.id, difference);

@@ -94,6 +94,8 @@ export class Peer {
   #requests: PeerRequests | undefined;
   /** Events from it that were new here, and bytes both ways. */
   readonly counts: { events: number; bytesIn: number; bytesOut: number } = { events: 0, bytesIn: 0, bytesOut: 0 };
+  /** The part of `bytesOut` that has arrived, if the transport reports that. */
+  declare creditedBytes: number | undefined;
   /** The vector of its last state, until the end of that response; see `expandVector`. */
   declare lastState: { readonly key: string; readonly vector: VersionVector } | undefined;
   lastSyncAt = 0;
@@ -313,6 +315,11 @@ export class Peer {
     if (position < this.#sendingEnd) return;
     this.#queueBytes -= message.length;
     for (const key of subjects) this.#blockedBytes?.delete(key);
+  }
+
+  /** See `TransportEvents.credited`. */
+  credited(pendingBytes: number): void {
+    this.creditedBytes = Math.max(this.creditedBytes ?? 0, this.counts.bytesOut - pendingBytes);
   }
 
   /** The transport accepts frames again. */

@@ -76,6 +76,16 @@ export class SendQueue {
     return this.#fragment !== undefined;
   }
 
+  /** The message at the head. */
+  get first(): Uint8Array | undefined {
+    return this.#at(this.head);
+  }
+
+  /** How many of its fragments have left, on this link or an earlier one. */
+  get sentFragments(): number {
+    return this.#fragment?.index ?? 0;
+  }
+
   push(message: Uint8Array): void {
     this.#messages.push(message);
     this.bytes += message.length;

@@ -7,6 +7,7 @@ import type { Libp2p } from "libp2p";
 import { ReplicationError } from "../../error.ts";
 import { abortQuietly } from "../abort-quietly.ts";
 import { peerOf } from "../address.ts";
+import type { OnDialEvent } from "../dial-progress.ts";
 import type { Gate } from "../host.ts";
 import { isRelayed } from "../reach.ts";
 import { lentConnection } from "./lent-connection.ts";
@@ -18,7 +19,7 @@ const PROBE_PROTOCOLS = ["/coppice/probe/a", "/coppice/probe/b"];
 
 interface DialOptions {
   readonly signal: AbortSignal;
-  onProgress(event: { readonly type: string }): void;
+  readonly onProgress: OnDialEvent;
 }
 
 /** Not part of libp2p's interface, so another version may lack it. Tests watch that the supported ones have it. */
@@ -40,11 +41,11 @@ export class LentDials {
     this.#gate = gate;
   }
 
-  async dial(address: Multiaddr, signal: AbortSignal): Promise<Connection> {
+  async dial(address: Multiaddr, signal: AbortSignal, report?: OnDialEvent): Promise<Connection> {
     signal.throwIfAborted();
     const known = this.#existing(address);
     const isAlive = known !== undefined && (await this.#answers(known, signal));
-    const connection = isAlive ? known : await this.#connect(address, signal);
+    const connection = isAlive ? known : await this.#connect(address, signal, report);
     this.#gate.encrypted(address, connection.remotePeer.toString());
     return lentConnection(connection);
   }
@@ -82,11 +83,12 @@ export class LentDials {
   }
 
   /** A peer that refuses this node may hang up between the encryption handshake and the end of the dial. */
-  #watchHandshake(address: Multiaddr): DialOptions["onProgress"] {
+  #watchHandshake(address: Multiaddr, report: OnDialEvent | undefined): OnDialEvent {
     const [peer, text] = [peerOf(address), address.toString()];
     // The first handshake of a relayed dial may be with the relay; a WebRTC dial can fail after both.
     let isWithPeer = !text.includes("/p2p-circuit");
     return ({ type }) => {
+      report?.({ type });
       if (type === "circuit-relay:read-connect-response") isWithPeer = isRelayed(text);
       const isEncrypted = type === "upgrader:multiplex-outbound-connection";
       if (isEncrypted && isWithPeer && peer !== undefined) this.#gate.encrypted(address, peer);
@@ -97,10 +99,10 @@ export class LentDials {
    * libp2p's `dial` tries all addresses of a peer in turn, so a silent one would delay the others. Its transport manager dials
    * at once, but leaves the program's gater to the caller.
    */
-  async #connect(address: Multiaddr, signal: AbortSignal): Promise<Connection> {
+  async #connect(address: Multiaddr, signal: AbortSignal, report: OnDialEvent | undefined): Promise<Connection> {
     const { connectionGater, transportManager } = (this.#node as Internals).components ?? {};
     const [peer, text] = [peerOf(address), address.toString()];
-    const onProgress = this.#watchHandshake(address);
+    const onProgress = this.#watchHandshake(address, report);
     if (transportManager === undefined || connectionGater === undefined || text.startsWith("/dnsaddr/")) {
       return await this.#node.dial(address, { signal, onProgress, force: true });
     }

@@ -82,7 +82,7 @@ function lentHost(libp2p: Libp2p, gate: Gate): Host {
     node,
     isLent: true,
     addresses: () => libp2p.getMultiaddrs().map(String),
-    dial: (address, signal) => dials.dial(address, signal),
+    dial: (address, signal, onProgress) => dials.dial(address, signal, onProgress),
     start: async () => undefined,
     async stop() {
       // The handlers are gone at once. What can fail is the update of the peer store, if the program has closed it.

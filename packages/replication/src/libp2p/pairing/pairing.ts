@@ -32,7 +32,10 @@ export interface JoinOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The devices that a node is paired with. Its own methods fail with `CLOSED` unless the node is running. */
+/**
+ * The devices that a node is paired with. Its own methods fail with `CLOSED` unless the node is running, and in a tab that is not
+ * the leader of its shared tabs.
+ */
 export interface Pairing extends Admission {
   /**
    * Returns a single-use code for another device's `join`, or for `coppice start --join`. Fails with `INVALID_OPTIONS`
@@ -239,7 +242,8 @@ export class DevicePairing implements NamedPairing {
   #running(): Devices {
     if (this.#devices?.isStarted === true) return this.#devices;
     const advice = "pass it to the transport as `admission`, and use it between createNode and close";
-    throw new ReplicationError("CLOSED", `this pairing has no running node; ${advice}`);
+    const inTabs = "with sharedTabs, it runs only in the leader tab: use that tab, or close the others";
+    throw new ReplicationError("CLOSED", `this pairing has no running node; ${advice}; ${inTabs}`);
   }
 }
 

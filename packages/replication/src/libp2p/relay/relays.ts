@@ -11,6 +11,7 @@ import { checkStrings } from "../../option-checks.ts";
 import type { PeerId } from "../../transport.ts";
 import { abortQuietly } from "../abort-quietly.ts";
 import { parseDialAddress, peerOf } from "../address.ts";
+import type { OnDialEvent } from "../dial-progress.ts";
 import { dialAlone } from "../node.ts";
 import { isRelayed } from "../reach.ts";
 import type { RelayClient, RelayClientFactory, RelayEvents } from "../relay-client.ts";
@@ -82,6 +83,8 @@ class Client implements RelayClient {
   readonly #connected = new Map<PeerId, { readonly connection: Connection; readonly liveness: Liveness }>();
   /** Running dials of relays, by address. */
   readonly #dials = new Map<string, Promise<Connection>>();
+  /** The dials of peers that wait for one of those, and share its progress. */
+  readonly #waiting = new Set<{ readonly id: PeerId; readonly onProgress: OnDialEvent | undefined }>();
   /** What `stop` calls to end the running dials and delays. */
   readonly #cancels = new Set<() => void>();
   #node: Libp2p | undefined;
@@ -105,7 +108,10 @@ class Client implements RelayClient {
       this.#doubtBeats = DOUBT_BEATS;
       const relay = relayOf(address);
       const id = peerOf(relay) ?? "";
-      const connection = await abortable(this.#reach(id, [relay, ...(this.#configured.get(id) ?? [])]), options.signal);
+      const waiter = { id, onProgress: options.onProgress as OnDialEvent | undefined };
+      this.#waiting.add(waiter);
+      const reached = this.#reach(id, [relay, ...(this.#configured.get(id) ?? [])]);
+      const connection = await abortable(reached, options.signal).finally(() => this.#waiting.delete(waiter));
       return dial(address, options).catch((cause: Error) => {
         const problem = DIAL_PROBLEMS.find(([status]) => cause.message.includes(status))?.[1];
         if (problem === undefined && connection.status !== "open") throw new Error(HUNG_UP, { cause });
@@ -228,7 +234,10 @@ class Client implements RelayClient {
     const cancel = (): void => attempt.abort(new Error("the dial timed out"));
     const timer = setTimeout(cancel, DIAL_MS_MAX);
     this.#cancels.add(cancel);
-    const connection = await dialAlone(this.#node, address, attempt.signal).finally(() => {
+    const onProgress: OnDialEvent = (event) => {
+      for (const waiter of this.#waiting) if (waiter.id === id) waiter.onProgress?.(event);
+    };
+    const connection = await dialAlone(this.#node, address, attempt.signal, onProgress).finally(() => {
       clearTimeout(timer);
       this.#cancels.delete(cancel);
     });

@@ -103,6 +103,7 @@ function draining(
       () => controller.abort(notDrained(obstacle)),
       Math.min(timeoutMs ?? STALLED_MS, TIMER_MS_MAX),
     );
+    const extend = (): void => void (timeoutMs === undefined && timer.refresh());
     const stopListening = onAbort(ended, () => controller.abort(ended.reason));
     const writesEnded = async (): Promise<void> => {
       obstacle = `${writes.size} writes are in progress`;
@@ -118,8 +119,9 @@ function draining(
         signal,
         writesEnded,
         missing: () => missingMembers(context, internals),
+        onTransfer: extend,
         onProgress(progress) {
-          if (timeoutMs === undefined && progress.done > confirmed) timer.refresh();
+          if (progress.done > confirmed) extend();
           confirmed = Math.max(confirmed, progress.done);
           obstacle = progress.obstacle;
           tell(progress);
