@@ -1,5 +1,9 @@
+import { VersionVector } from "@coppice/crdt";
 import { expect, test } from "vitest";
 import { resolveOptions } from "../../node/node-options.ts";
+import type { Group } from "../directory/group.ts";
+import type { CoreEnvironment } from "./core-environment.ts";
+import { PeerDifferences } from "./peer-differences.ts";
 import { Peer } from "./peer.ts";
 import { TransferWatch } from "./transfer-watch.ts";
 
@@ -62,4 +66,24 @@ test("credits count for what the transport holds, and not for endless traffic", 
     return [0.75, 0.5, 0.25, 0].filter((part) => (peer.credited(part * bytes), watch.hasAdvanced([peer]))).length;
   });
   expect(counted).toEqual([0, 3, 2, 2, 0]);
+});
+
+test("a group that differs is reported as STUCK only once its transfer stands still", () => {
+  const [peer, notices] = [linked(), [] as string[]];
+  const core = {
+    peers: { members: new Map([[peer.id, peer]]) },
+    now: () => 0,
+    notice: (code: string) => notices.push(code),
+  };
+  const differences = new PeerDifferences(core as unknown as CoreEnvironment);
+  const group = { id: "g", key: "g", epoch: 1, vector: new VersionVector() } as Group;
+  peer.post(new Uint8Array(30 * FRAGMENT));
+  for (let round = 0; round < 20; round++) {
+    peer.drained();
+    peer.flush(() => false);
+    differences.differs(peer, group);
+  }
+  expect(notices).toEqual([]);
+  for (let round = 0; round < 5; round++) differences.differs(peer, group);
+  expect(notices).toEqual(["STUCK"]);
 });
