@@ -27,6 +27,8 @@ export async function deliver(services: NodeServices, options: DeliverOptions): 
       writesEnded,
       missing: () => [],
     });
+    // A device stores the confirmations, and its program may exit next.
+    await abortable(driver.committed(), signal);
     return peers > 0 && unreplicated.length === 0;
   });
 }
