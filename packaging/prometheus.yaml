@@ -1,4 +1,4 @@
-# A Prometheus job that scrapes the nodes. The token is the file token.read of their data directories.
+# A Prometheus job that scrapes the nodes. Create its token with "coppice token create --cluster --label prometheus".
 rule_files: [alerts.yaml]
 scrape_configs:
   - job_name: coppice

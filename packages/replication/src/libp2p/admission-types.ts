@@ -140,6 +140,15 @@ export interface Introductions {
   readonly own?: RollEntry;
 }
 
+/** @internal Exchanges the tokens of a cluster with admitted peers, in messages below 256 KiB. */
+export interface TokenChannel {
+  /** The first message on each link. */
+  greeting(): Uint8Array;
+  /** `send` works for as long as the link lasts. If this throws, the link is reset. */
+  receive(link: Link, message: Uint8Array, send: (message: Uint8Array) => void): void;
+  linkDown(link: Link): void;
+}
+
 /** The stored admission decisions that members exchange. Its methods never throw. */
 export interface Roll {
   /** Whether a peer was removed, so that a connection in the last run does not admit it. */
@@ -164,6 +173,8 @@ export interface Roll {
   encodeDetails?(entries: readonly RollEntry[]): Uint8Array[];
   /** Applies a message of an admitted peer's `encodeDetails`; `reply` sends one back. If it throws, the link is reset. */
   takeDetails?(by: PeerId, bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void;
+  /** @internal Only daemons have one. */
+  readonly tokens?: TokenChannel | undefined;
   /** Returns the member that introduced a peer that this node does not admit. */
   introducerOf(peer: PeerId): PeerId | undefined;
   /** Calls back whenever a new decision takes effect, and returns a function that unsubscribes. */

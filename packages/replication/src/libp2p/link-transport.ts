@@ -383,6 +383,7 @@ export class LinkTransport implements Transport {
     if (reason === "rejected") dialler.onRejected(link);
     dialler.onDown(link);
     this.#attachment?.linkDown?.(link);
+    this.#options.admission?.roll?.tokens?.linkDown(link);
     introducer?.changed();
   }
 

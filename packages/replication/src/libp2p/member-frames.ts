@@ -9,9 +9,10 @@
  * | 3 details   | a message of `Roll.encodeDetails`                        |
  * | 4 copied    | nothing: another process uses the receiver's identity    |
  * | 5 message   | bytes of the program, which are never forwarded          |
+ * | 6 tokens    | a message of `Roll.tokens`                               |
  *
  * A link begins with the whole roll; each later decision follows immediately. Frames with another first byte are ignored,
- * as 3 to 5 are by release 0.2.0.
+ * as 3 to 5 are by release 0.2.0, and 6 by releases up to 0.4.0.
  */
 import { Reader, Writer } from "@coppice/crdt";
 import type { Link, PeerId } from "../transport.ts";
@@ -26,6 +27,7 @@ const DECISIONS = 1;
 const ADDRESSES = 2;
 const DETAILS = 3;
 const MESSAGE = 5;
+const TOKENS = 6;
 /** These limits keep a frame below 256 KiB. */
 const DECISIONS_PER_FRAME = 200;
 const PEERS_PER_FRAME = 5;
@@ -64,7 +66,10 @@ export class MemberFrames {
 
   /** Must be called before any data is sent on the link. */
   greet(link: Link): void {
-    if (this.#options.admits(link.peer)) this.#sendDecisions(link, this.#entries());
+    const { roll, admits } = this.#options;
+    if (!admits(link.peer)) return;
+    this.#sendDecisions(link, this.#entries());
+    if (roll.tokens !== undefined) this.#send(link, TOKENS, roll.tokens.greeting());
   }
 
   sendChanges(): void {
@@ -92,6 +97,9 @@ export class MemberFrames {
     if (body[0] === MESSAGE) this.#options.received(link, body.subarray(1));
     if (body[0] === DETAILS) {
       decoded(body, (bytes) => roll.takeDetails?.(link.peer, bytes, (reply) => this.#send(link, DETAILS, reply)));
+    }
+    if (body[0] === TOKENS) {
+      decoded(body, (bytes) => roll.tokens?.receive(link, bytes, (reply) => this.#send(link, TOKENS, reply)));
     }
     if (body[0] === ADDRESSES) {
       const peers = decoded(body, decodeAddresses).filter(isOther);

@@ -26,6 +26,8 @@ export interface TokenInfo {
   readonly createdAt: number;
   /** Milliseconds since 1970; undefined for never. */
   readonly expiresAt: number | undefined;
+  /** Set if every member of the cluster accepts it. */
+  readonly cluster?: true;
 }
 
 /** A group whose level a grant keeps up to date. */

@@ -84,11 +84,9 @@ export class SharedTokens implements Tokens {
   }
 
   async create(request: TokenRequest): Promise<NewToken> {
-    // A scratch store checks the request and the number of tokens; the copy changes only by `load`.
-    const scratch = TokenStore.of(new Map());
-    scratch.replace(this.#copy.stored());
-    const created = await scratch.create(request);
-    for (const token of scratch.stored()) if (token.id === created.info.id) await keepToken(this.#journal, token);
+    // The copy changes only by `load`.
+    const { token, ...created } = TokenStore.draft(request, this.#copy.list().length);
+    await keepToken(this.#journal, token);
     await this.load();
     return created;
   }

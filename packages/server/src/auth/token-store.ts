@@ -89,6 +89,13 @@ export class TokenStore {
     return store;
   }
 
+  /** @internal Makes a token for another store, which has `count` already. Throws `INVALID_REQUEST`. */
+  static draft(request: TokenRequest, count: number): NewToken & { readonly token: StoredToken } {
+    checkRoom(count);
+    const { info, text } = new TokenStore(undefined).#make(checkRequest(request), undefined);
+    return { info, text, token: { ...info, hash: hashOf(text), file: undefined } };
+  }
+
   /** The number of tokens. */
   get size(): number {
     return this.#entries.size;
@@ -189,17 +196,15 @@ export class TokenStore {
 
   #make(request: TokenRequest, file: string | undefined): NewToken {
     this.#dropExpired();
-    if (this.#entries.size >= TOKENS_MAX) {
-      throw new ServerError("INVALID_REQUEST", `there are ${TOKENS_MAX} tokens already; revoke some`);
-    }
+    checkRoom(this.#entries.size);
     const { id, text } = createTokenText();
     const { label = "", scope, domains, expiresAt } = request;
     return { info: this.#add(hashOf(text), { id, label, scope, domains, expiresAt }, file), text };
   }
 
   #add(hash: Buffer, info: Partial<TokenInfo> & Pick<TokenInfo, "id" | "label" | "scope">, file?: string): TokenInfo {
-    const { id, label, scope, domains, createdAt = Date.now(), expiresAt } = info;
-    const grant = new Grant({ id, label, scope, domains, createdAt, expiresAt });
+    const { id, label, scope, domains, createdAt = Date.now(), expiresAt, cluster } = info;
+    const grant = new Grant({ id, label, scope, domains, createdAt, expiresAt, ...(cluster && { cluster }) });
     this.#entries.set(id, { grant, hash, file });
     return grant.info;
   }
@@ -220,6 +225,10 @@ export class TokenStore {
 
 function labelOf(file: string): string {
   return `the file ${file}`;
+}
+
+function checkRoom(count: number): void {
+  if (count >= TOKENS_MAX) throw invalid(`there are ${TOKENS_MAX} tokens already; revoke some`);
 }
 
 function checkRequest(request: TokenRequest): TokenRequest {

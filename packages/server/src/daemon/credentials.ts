@@ -1,6 +1,8 @@
 // Copies tokens and sharing links between a data directory and a fleet. An export leaves them out, as it is no secret file.
 import { allKept } from "@coppice/storage/fleet";
 import { makePrivateDirectory } from "@coppice/storage/private-file";
+import { type TokenRecord, isToken, readRecords } from "../auth/cluster-token-records.ts";
+import { ClusterTokens } from "../auth/cluster-tokens.ts";
 import { keepToken, readSharedTokens } from "../auth/shared-tokens.ts";
 import { type StoredToken, readTokens, writeTokens } from "../auth/token-files.ts";
 import { openFleet } from "./fleet-transfer.ts";
@@ -20,15 +22,17 @@ interface StoredShare {
 export interface Credentials {
   readonly tokens: readonly StoredToken[];
   readonly shares: readonly StoredShare[];
+  /** Which of the tokens are a cluster's, and what that has revoked. */
+  readonly cluster?: readonly TokenRecord[] | undefined;
 }
 
 /** Those that have not expired. `source` is the address of a fleet, or a data directory whose node does not run. */
 export async function readCredentials(source: string): Promise<Credentials> {
   const isFleet = /^postgres(ql)?:/.test(source) || /^\s*\w+=\S*\s+\w+=/.test(source);
-  const { tokens, shares } = await (isFleet ? ofFleet(source) : ofDirectory(source));
+  const { tokens, shares, cluster } = await (isFleet ? ofFleet(source) : ofDirectory(source));
   const isValid = ({ expiresAt = Infinity }: { readonly expiresAt?: number | undefined }): boolean =>
     expiresAt > Date.now();
-  return { tokens: tokens.filter(isValid), shares: shares.filter(isValid) };
+  return { tokens: tokens.filter(isValid), shares: shares.filter(isValid), cluster };
 }
 
 async function ofFleet(address: string): Promise<Credentials> {
@@ -39,7 +43,9 @@ async function ofFleet(address: string): Promise<Credentials> {
 
 async function ofDirectory(data: string): Promise<Credentials> {
   await using storage = await openExisting(data);
-  return { tokens: await readTokens(data), shares: sharesIn(await storage.readSecret(SHARES)) };
+  const cluster = await readRecords(data);
+  const tokens = merged<TokenRecord>(await readTokens(data), cluster).filter(isToken);
+  return { tokens, shares: sharesIn(await storage.readSecret(SHARES)), cluster };
 }
 
 export async function addCredentialsToFleet(address: string, { tokens, shares }: Credentials): Promise<void> {
@@ -52,11 +58,18 @@ export async function addCredentialsToFleet(address: string, { tokens, shares }:
   }
 }
 
-export async function addCredentialsToDirectory(data: string, { tokens, shares }: Credentials): Promise<void> {
+export async function addCredentialsToDirectory(
+  data: string,
+  { tokens, shares, cluster = [] }: Credentials,
+): Promise<void> {
   await makePrivateDirectory(data);
   await using storage = await openToWrite(data);
+  const ofCluster = await ClusterTokens.open(data);
+  ofCluster.merge(cluster);
+  await ofCluster.save();
+  const local = tokens.filter(({ id }) => ofCluster.get(id) === undefined);
   // The token files of the source are not copied, and a start drops a token whose file has another.
-  const withoutFiles = tokens.map((token) => ({ ...token, file: undefined }));
+  const withoutFiles = local.map((token) => ({ ...token, file: undefined }));
   await writeTokens(data, merged(withoutFiles, await readTokens(data)));
   if (shares.length === 0) return;
   const all = merged(shares, sharesIn(await storage.readSecret(SHARES)));

@@ -15,6 +15,8 @@ import { NoticeLog } from "../notice-log.ts";
 import { type Gateway, startGateway } from "../http/gateway.ts";
 import type { View } from "../http/groups/views.ts";
 import { Members } from "../members/members.ts";
+import { TokenExchange } from "../members/token-exchange.ts";
+import { ClusterTokens } from "../auth/cluster-tokens.ts";
 import { VERSION } from "../version.ts";
 import { loadViews } from "./view-modules.ts";
 import { makePrivateDirectory } from "@coppice/storage/private-file";
@@ -61,6 +63,8 @@ export interface DaemonOptions {
   readonly allow: readonly string[] | "any" | undefined;
   /** Whether members may introduce peers that came to them by an invite. */
   readonly introductions: boolean;
+  /** Whether the node accepts and passes on the tokens of its cluster. */
+  readonly clusterTokens: boolean;
   /** Whether to find peers on the local network. */
   readonly mdns: boolean;
   readonly collectClientRows: boolean;
@@ -116,7 +120,10 @@ export async function runDaemon(options: DaemonOptions, log: Log, stop: AbortSig
   const notices = new NoticeLog();
   const lost = new AbortController();
   const { storage, change } = await prepareStorage(options, notices, log, (error) => lost.abort(error));
-  const membership = await openMembership(options, log);
+  await using tokenExchange = options.clusterTokens
+    ? new TokenExchange(await ClusterTokens.open(options.data))
+    : undefined;
+  const membership = await openMembership(options, log, tokenExchange);
   const listen = await withFormerPorts(options.data, options.listen);
   const environment = { options: { ...options, listen }, access, feeds, types, storage, membership, notices };
   const node = await openNode(environment, log, stop).catch(async (error: unknown) => {
@@ -132,7 +139,8 @@ export async function runDaemon(options: DaemonOptions, log: Log, stop: AbortSig
     const { admission, interest, networkKey } = membership;
     const invites = new Invites(admission, node, interest, networkKey);
     const configured = [...membership.peers, ...(typeof options.allow === "object" ? options.allow : [])];
-    await using members = await Members.open({ node, admission, configured, data: options.data, name: options.name });
+    const { data, name } = options;
+    await using members = await Members.open({ node, admission, configured, data, name, tokenExchange });
     await using backups = await scheduleBackups(options, node, storage, log);
     const gateway = await openGateway(
       options,
@@ -315,6 +323,9 @@ async function openGateway(
     await removeEndpoint(data);
     return undefined;
   }
+  const { tokenExchange, expectsPeers } = served.members;
+  // A stored token may have been revoked while this node was away.
+  if (expectsPeers && tokenExchange?.tokens.accepted.list().length !== 0) await tokenExchange?.firstAnswer();
   const describe = (name: string): GatewayDomain => describeDomain(options, served.storage, name);
   const { tlsFiles: _files, drainMs: _drainMs, ...listening } = http;
   const gateway = await startGateway({

@@ -34,6 +34,7 @@ const REFUSED: { readonly [Name in SettingName]?: string } = {
   allow: NO_PEERS,
   allowAny: NO_PEERS,
   introductions: NO_PEERS,
+  clusterTokens: "every server accepts every token",
   join: NO_PEERS,
   mdns: NO_PEERS,
   networkKeyFile: NO_PEERS,

@@ -3,6 +3,7 @@ import {
   type Invite,
   type Joined,
   type StoredEntry,
+  type TokenChannel,
   inviteIdOf,
 } from "@coppice/replication/admission";
 import { type Invitation, addressesForOthers } from "@coppice/replication/libp2p";
@@ -29,10 +30,11 @@ export interface Membership {
  * Settings come before what invites have said. Fails with `INVALID_OPTIONS` for an invite that has expired, unless this
  * node has used it already.
  */
-export async function openMembership(options: DaemonOptions, log: Log): Promise<Membership> {
+export async function openMembership(options: DaemonOptions, log: Log, tokens?: TokenChannel): Promise<Membership> {
   const { data, invite, networkKeyFile } = options;
   const admission = await openAdmission(data, {
     takesIntroductions: options.introductions,
+    tokens,
     isNewcomer: invite !== undefined,
     onTold: (entry) => logTold(entry, log),
     onExpelled: (peer, by) =>

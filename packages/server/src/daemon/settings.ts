@@ -50,6 +50,7 @@ export interface Settings extends AccessSettings, BackupSettings, HttpSettings {
   readonly allow?: readonly string[];
   readonly allowAny: boolean;
   readonly introductions?: "on" | "off";
+  readonly clusterTokens?: "on" | "off";
   /** An invite. */
   readonly join?: string;
   readonly mdns: boolean;
@@ -151,6 +152,13 @@ export const SETTINGS: readonly Setting[] = [
     kind: "choice",
     option: "--introductions <on|off>",
     description: "admit peers that other members have invited; default: on, unless --allow is set",
+    choices: ["on", "off"],
+  },
+  {
+    name: "clusterTokens",
+    kind: "choice",
+    option: "--cluster-tokens <on|off>",
+    description: "accept the tokens that any member creates for the cluster; default: on",
     choices: ["on", "off"],
   },
   {

@@ -2,6 +2,7 @@
 import type { AckLevel, FeedStatus, GroupStatus, PeerStatus, Verdict } from "@coppice/replication";
 import { formatGroupId } from "@coppice/storage";
 import type { Scope } from "../auth/grant.ts";
+import type { UnreachedMember } from "../members/member.ts";
 import type { Operation } from "./groups/operations.ts";
 
 /** `GET /v1/status` */
@@ -168,10 +169,18 @@ export interface TokenBody {
   readonly domains: readonly string[] | null;
   readonly createdAt: string;
   readonly expiresAt: string | null;
+  /** Set if every member of the cluster accepts it. */
+  readonly cluster?: true;
+}
+
+/** The outcome of creating or revoking a token of the cluster. */
+export interface UnreachedBody {
+  /** The members that have not confirmed the change. */
+  readonly unreached: readonly UnreachedMember[];
 }
 
 /** `POST /v1/tokens` */
-export interface NewTokenBody extends TokenBody {
+export interface NewTokenBody extends TokenBody, Partial<UnreachedBody> {
   /** The text to send; it cannot be had again. */
   readonly token: string;
 }

@@ -13,6 +13,7 @@ import { type OptionNames, warnOfNames } from "@coppice/storage/basics";
 import type { Invites } from "../admission/invites.ts";
 import { BrowserSessions, type SignIns } from "../auth/browser-sessions.ts";
 import type { Scope } from "../auth/grant.ts";
+import { memberTokens } from "../auth/member-tokens.ts";
 import { TokenStore, type Tokens } from "../auth/token-store.ts";
 import { diagnosisRoutes, fleetDiagnosisRoutes } from "./routes/doctor.ts";
 import { ServerError, invalidOptions } from "../error.ts";
@@ -293,12 +294,12 @@ export async function startGateway(options: GatewayOptions | ClientGatewayOption
   const hosts = new Set(options.allowHosts?.map((host) => comparedHost(scheme, host)));
   const origins = new Set(options.allowOrigins?.map(comparedOrigin));
   const guarding = { node: options.node, adminGroups, limits, scheme, hosts, origins } as const;
-  const { fleet, tokens, sessions } = await guard(app, guarding, given, ends.closed.signal);
+  const { fleet, tokens, sessions } = await guard(app, guarding, given, ends.closed.signal, options.members);
   const context = routeContext(app, options, { fleet, ends, limits });
   listRefusedRequests(app, context);
   const readiness = addReadiness(app, options);
   addRoutes(app, context, readiness, options);
-  tokenRoutes(app, tokens);
+  tokenRoutes(app, context, tokens);
   dashboardRoutes(app, context, options.notices);
   let url = "";
   browserSessionRoutes(app, sessions, () => url);
@@ -349,9 +350,12 @@ export async function guard(
   options: Omit<GuardOptions, "tokens" | "sessions" | "fleet">,
   given: TokenStore,
   closed: AbortSignal,
+  members?: Members,
 ): Promise<{ readonly fleet: FleetServer | undefined; readonly tokens: Tokens; readonly sessions: SignIns }> {
   const fleet = await FleetServer.open(options.node, given, closed);
-  const [tokens, sessions] = [fleet?.tokens ?? given, new BrowserSessions()];
+  const cluster = members?.tokenExchange?.tokens;
+  const tokens = fleet?.tokens ?? (cluster === undefined ? given : await memberTokens(given, cluster));
+  const sessions = new BrowserSessions();
   addGuard(app, { ...options, tokens, sessions, fleet });
   if (fleet !== undefined) addFleetGuard(app, fleet, options.node);
   app.addHook("onClose", async () => fleet?.close());

@@ -24,6 +24,8 @@ export interface Report {
   /** Groups that it has still to fetch. */
   readonly behindGroups: number;
   readonly takesIntroductions: boolean;
+  /** The digest of its cluster tokens; empty while they are not stored. Releases up to 0.4.0 drop it when they pass a report on. */
+  readonly tokens?: string | undefined;
 }
 
 export interface MemberRecord {
@@ -69,7 +71,7 @@ export class MemberRecords {
     if (isNew && this.#records.size >= RECORDS_MAX) return false;
     const known = this.add(peer);
     if (isNew) known.missingSince = missingSince;
-    const isNewReport = report !== undefined && report.seq > (known.report?.seq ?? -1);
+    const isNewReport = report !== undefined && isNewer(report, known.report);
     if (isNewReport) known.report = report;
     const { at = -1, name = "" } = known.given ?? {};
     const isNewName = given !== undefined && (given.at > at || (given.at === at && given.name > name));
@@ -90,13 +92,29 @@ export class MemberRecords {
   }
 
   /** For the next start: without what will be out of date by then, so that the text seldom changes. */
-  fileText(): string {
+  fileText(self?: string): string {
     const members = this.all().map(({ report, ...rest }) => ({
       ...rest,
-      report: report && { ...report, seq: 0, linked: [], behindGroups: 0 },
+      report: report && { ...report, seq: 0, linked: [], behindGroups: 0, tokens: undefined },
     }));
-    return `${JSON.stringify({ version: 1, members }, undefined, 2)}\n`;
+    return `${JSON.stringify({ version: 1, self, members }, undefined, 2)}\n`;
   }
+}
+
+function isNewer(report: Report, known: Report | undefined): boolean {
+  if (report.seq !== known?.seq) return report.seq > (known?.seq ?? -1);
+  return report.tokens !== undefined && known.tokens === undefined;
+}
+
+export function nameIn({ given, report }: MemberRecord): string {
+  return given?.name ?? report?.name ?? "";
+}
+
+/** The records of a file, without that of its node. */
+export function othersIn(text: string): MemberRecord[] {
+  const records = parseRecords(text);
+  const { self } = fieldsOf(records && JSON.parse(text));
+  return records?.filter(({ peer }) => peer !== self) ?? [];
 }
 
 /** The records of a message or a file; undefined for a text that is neither. */
@@ -130,7 +148,18 @@ function reportOf(json: unknown): Report | undefined {
   if (!isCount(seq) || !isCount(behindGroups) || !isName(name) || !isName(version)) return undefined;
   if (!isTexts(linked) || (domains !== null && !isTexts(domains))) return undefined;
   if (!Array.isArray(rosters) || !rosters.every(isPair) || typeof takesIntroductions !== "boolean") return undefined;
-  return { seq, name, version, domains, rosters, linked, behindGroups, takesIntroductions };
+  const { tokens } = fieldsOf(json);
+  return {
+    seq,
+    name,
+    version,
+    domains,
+    rosters,
+    linked,
+    behindGroups,
+    takesIntroductions,
+    ...(isName(tokens) && { tokens }),
+  };
 }
 
 function fieldsOf(json: unknown): { readonly [name: string]: unknown } {

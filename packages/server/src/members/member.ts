@@ -21,6 +21,14 @@ export interface Member {
   readonly ephemeral?: true;
 }
 
+/** `unsupported`: it takes no cluster tokens, or is reached only through such members. */
+export const UNREACHED_REASONS = ["missing", "unsupported", "unconfirmed"] as const;
+
+/** A member that has not confirmed a change of the cluster's tokens. */
+export interface UnreachedMember extends Pick<Member, "peer" | "name"> {
+  readonly reason: (typeof UNREACHED_REASONS)[number];
+}
+
 /** `GET /v1/members` */
 export interface MembersBody {
   readonly members: readonly Member[];

@@ -12,9 +12,10 @@ import { readPrivateText } from "../text-file.ts";
 import { VERSION } from "../version.ts";
 import type { Joining } from "./catch-up-watch.ts";
 import { type Member, type MemberState, displayName, isMissing } from "./member.ts";
-import { type MemberRecord, MemberRecords, type Report, parseRecords } from "./member-records.ts";
+import { type MemberRecord, MemberRecords, type Report, nameIn, parseRecords } from "./member-records.ts";
 import { MissedWrites } from "./missed-writes.ts";
 import { hashRosters, rosterDifferences, strangersIn } from "./roster-problems.ts";
+import type { TokenExchange } from "./token-exchange.ts";
 
 const UPDATE_MS = 1000;
 const COUNT_MS = 1000;
@@ -30,6 +31,8 @@ export interface MembersOptions {
   readonly name: string | undefined;
   /** Peer ids and multiaddrs that its settings name. */
   readonly configured: readonly string[];
+  /** @internal Undefined if the node takes no cluster tokens. */
+  readonly tokenExchange?: TokenExchange | undefined;
 }
 
 /** Follows who the members are and which of them this node reaches, until it is disposed. */
@@ -124,6 +127,22 @@ export class Members implements AsyncDisposable {
     });
     const rank = ({ state }: Member): number => Number(state !== "self");
     return members.toSorted((a, b) => rank(a) - rank(b) || displayName(a).localeCompare(displayName(b), "en"));
+  }
+
+  /** @internal */
+  get tokenExchange(): TokenExchange | undefined {
+    return this.#options.tokenExchange;
+  }
+
+  /** @internal The other members, each with the digest of cluster tokens that it has reported last. */
+  tokenDigests(): (Pick<Member, "peer" | "name" | "state"> & { readonly digest: string | undefined })[] {
+    const listed = new Map(this.list().map((member) => [member.peer, member]));
+    return this.#records.all().flatMap((record) => {
+      const [{ peer }, digest] = [record, record.report?.tokens];
+      const { name = nameIn(record), state = "missing" } = listed.get(peer) ?? {};
+      // An ephemeral daemon that is cut off is not listed, but still serves.
+      return state === "self" || (!listed.has(peer) && digest === undefined) ? [] : { peer, name, state, digest };
+    });
   }
 
   /** Waits a moment at most: with very many groups a scrape would time out just when a member is missing. */
@@ -303,6 +322,7 @@ export class Members implements AsyncDisposable {
 
   #ownReport(seq: number): Report {
     const linked = this.#internals.links().map(({ id }) => id);
+    const tokens = this.tokenExchange?.tokens;
     return {
       seq,
       name: this.#options.name ?? this.#label ?? "",
@@ -312,6 +332,7 @@ export class Members implements AsyncDisposable {
       linked: linked.filter((peer) => this.#records.get(peer) !== undefined).toSorted(),
       behindGroups: this.#internals.backlog().groups,
       takesIntroductions: this.#options.admission.roll.takesIntroductions,
+      tokens: tokens?.isStored === false ? "" : tokens?.digest,
     };
   }
 
@@ -344,7 +365,7 @@ export class Members implements AsyncDisposable {
   /** One write at a time, and only of what has changed. */
   async #save(): Promise<void> {
     const write = async (): Promise<void> => {
-      const text = this.#records.fileText();
+      const text = this.#records.fileText(this.#node.id);
       if (text !== this.#savedText) await writePrivate(pathOf(this.#options), text);
       this.#savedText = text;
     };

@@ -1,4 +1,4 @@
-import type { Introductions } from "../admission-types.ts";
+import type { Introductions, TokenChannel } from "../admission-types.ts";
 import type { OwnStanding } from "./admission-record.ts";
 import type { Entry } from "./entry.ts";
 import { AdmissionRoll, remember } from "./roll.ts";
@@ -58,6 +58,11 @@ export class DaemonRoll extends AdmissionRoll {
     for (const peer of withdrawn ?? []) if (this.isRemoved(peer)) this.erase(peer);
     this.standing = standing;
     this.changed();
+  }
+
+  /** @internal */
+  get tokens(): TokenChannel | undefined {
+    return this.trust.tokens;
   }
 
   get takesIntroductions(): boolean {

@@ -10,4 +10,5 @@ export { INVITE_SECONDS, INVITE_SECONDS_MAX } from "./admission-store.ts";
 export { type Invite, formatInvite, inviteIdOf, parseInvite } from "./invite-text.ts";
 export { DaemonAdmission as AdmissionStore } from "./daemon-admission.ts";
 export { NAME_LENGTH_MAX, isPeerId } from "./entry.ts";
+export type { TokenChannel } from "../admission-types.ts";
 export type { StoredEntry, Trust } from "./roll.ts";

@@ -1,5 +1,5 @@
 import { decodeJson, encodeJson } from "../../bytes.ts";
-import type { Introductions, Roll, RollEntry } from "../admission-types.ts";
+import type { Introductions, Roll, RollEntry, TokenChannel } from "../admission-types.ts";
 import {
   type Entry,
   after,
@@ -37,6 +37,8 @@ export interface Trust {
   readonly takesIntroductions?: boolean;
   /** Whether this node came by an invite: then it admits whom its members are linked with, for it knows nobody else. */
   readonly isNewcomer?: boolean;
+  /** @internal Takes the tokens of members. */
+  readonly tokens?: TokenChannel | undefined;
   /** Told of each decision of another node that counts here from now on. */
   readonly onTold?: (entry: StoredEntry) => void;
   /** Told of each peer that this node removes because it entered through a removed one. */

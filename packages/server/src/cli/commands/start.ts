@@ -142,6 +142,7 @@ export async function daemonOptions(settings: Settings): Promise<DaemonOptions> 
     peers: settings.peer,
     allow: allowAny ? "any" : allow,
     introductions: settings.introductions === undefined ? allow === undefined : settings.introductions === "on",
+    clusterTokens: settings.clusterTokens !== "off",
     mdns: settings.mdns,
     networkKeyFile: settings.networkKeyFile,
     invite: settings.join === undefined ? undefined : parseInvite(settings.join),

@@ -1,12 +1,16 @@
 /** Tokens: of a running node over its server, else in its data directory. */
 import { stat } from "node:fs/promises";
+import { join } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { ClusterTokens } from "../../auth/cluster-tokens.ts";
 import type { Scope } from "../../auth/grant.ts";
-import { readTokenText, readTokens } from "../../auth/token-files.ts";
+import { memberTokens } from "../../auth/member-tokens.ts";
 import { TokenStore } from "../../auth/token-store.ts";
-import { tokenPath } from "../../daemon/files.ts";
-import type { NewTokenBody, TokenBody, TokensBody } from "../../http/api.ts";
+import type { NewTokenBody, TokenBody, TokensBody, UnreachedBody } from "../../http/api.ts";
 import { tokenBody } from "../../http/server/token-body.ts";
+import { type UnreachedMember, displayName } from "../../members/member.ts";
+import { nameIn, othersIn } from "../../members/member-records.ts";
+import { readTextIfThere } from "../../text-file.ts";
 import { isServed } from "../client.ts";
 import { type CliContext, type ClientOptions, connect, withConnection } from "../context.ts";
 import { CliError, EXIT } from "../failure.ts";
@@ -19,16 +23,24 @@ interface CreateOptions extends ClientOptions {
   readonly label?: string;
   /** Seconds. */
   readonly expires?: number;
+  readonly cluster?: true;
 }
 
 /** What the commands ask for, of whatever has the tokens. */
 interface Tokens {
   create(options: CreateOptions): Promise<NewTokenBody>;
   list(): Promise<readonly TokenBody[]>;
-  revoke(id: string): Promise<void>;
+  /** Undefined for a local token. */
+  revoke(id: string): Promise<UnreachedBody | undefined>;
 }
 
 const SECONDS: { readonly [unit: string]: number } = { s: 1, m: 60, h: 3600, d: 86_400 };
+
+const REASONS: Readonly<Record<UnreachedMember["reason"], string>> = {
+  missing: "it is not connected, and gets the change when it is",
+  unsupported: "it, or a member on the way to it, is an earlier version, a program, or has --cluster-tokens off",
+  unconfirmed: "it has not reported in time that it has stored the change",
+};
 
 export function tokenCommand(program: Command, context: CliContext): void {
   const command = program
@@ -38,7 +50,7 @@ export function tokenCommand(program: Command, context: CliContext): void {
     .addHelpText("after", "\nExample:\n  $ coppice token list --data ./a");
   createCommand(command, context);
   listCommand(command, context);
-  revokeCommand(command);
+  revokeCommand(command, context);
   initCommand(command);
 }
 
@@ -48,7 +60,7 @@ function initCommand(parent: Command): void {
     .summary("create the token files before the first start")
     .description(
       "Creates the files token, token.read and tokens.json in a directory, unless they exist. Nodes with copies " +
-        "of them in their data directories accept the same tokens, as nodes behind one load balancer must.",
+        "of them in their data directories accept the same tokens, but each revokes them separately.",
     )
     .argument("<dir>", "created if it does not exist")
     .action(async (directory: string) => void (await TokenStore.open(directory)));
@@ -65,6 +77,7 @@ function createCommand(parent: Command, { streams }: CliContext): void {
         .default("read"),
     )
     .option("--domain <name...>", "limit it to groups whose id begins with one of these; default: all groups")
+    .option("--cluster", "every member accepts it, and any member can revoke it (preview); default: only this node")
     .option("--label <text>", "a description")
     .option("--expires <time>", "its lifetime, such as 90m, 12h or 30d; default: unlimited", parseDuration)
     .addHelpText(
@@ -74,6 +87,7 @@ function createCommand(parent: Command, { streams }: CliContext): void {
   withConnection(command).action(async (options: CreateOptions) => {
     const created = await (await tokensOf(options)).create(options);
     streams.out(options.json === true ? jsonLine(created) : `${created.token}\n`);
+    if (options.json !== true) for (const member of created.unreached ?? []) streams.err(unreachedLine(member));
   });
 }
 
@@ -88,23 +102,41 @@ function listCommand(parent: Command, { streams }: CliContext): void {
       for (const token of tokens) streams.out(jsonLine(token));
       return;
     }
-    const rows = tokens.map(({ id, scope, domains, expiresAt, label }) => {
+    const ifMixed = (cell: string): string[] => (tokens.some(({ cluster }) => cluster) ? [cell] : []);
+    const rows = tokens.map(({ id, scope, domains, expiresAt, label, cluster }) => {
       const reach = domains === null ? "all" : domains.map((domain) => (domain === "" ? '""' : domain)).join(", ");
-      return [id, scope, reach, expiresAt ?? "never", label];
+      return [id, scope, reach, expiresAt ?? "never", ...ifMixed(cluster ? "cluster" : "node"), label];
     });
-    streams.out(table(["ID", "SCOPE", "DOMAINS", "EXPIRES", "LABEL"], rows));
+    streams.out(table(["ID", "SCOPE", "DOMAINS", "EXPIRES", ...ifMixed("FOR"), "LABEL"], rows));
   });
 }
 
-function revokeCommand(parent: Command): void {
+function revokeCommand(parent: Command, { streams }: CliContext): void {
   const command = parent
     .command("revoke")
     .summary("revoke a token immediately")
-    .description("Revokes a token immediately, and closes its streams. A token in a token file is replaced there.")
+    .description(
+      "Revokes a token immediately, and closes its streams. A token in a token file is replaced there. " +
+        "A cluster token ends on all members, and the command names those that it has not reached. Repeat it to check again.",
+    )
+    .option("--strict", "exit with status 8 if a member was not reached")
     .argument("<id>", "as `coppice token list` shows it");
-  withConnection(command).action(async (id: string, options: ClientOptions) => {
-    await (await tokensOf(options)).revoke(id);
+  withConnection(command).action(async (id: string, options: ClientOptions & { readonly strict?: true }) => {
+    const outcome = await (await tokensOf(options)).revoke(id);
+    if (outcome === undefined) return;
+    if (options.json === true) streams.out(jsonLine(outcome));
+    else for (const member of outcome.unreached) streams.err(unreachedLine(member));
+    if (options.strict === true && outcome.unreached.length > 0)
+      throw new CliError(
+        EXIT.unavailable,
+        "UNREACHABLE",
+        "the token is revoked, but not every member has confirmed that",
+      );
   });
+}
+
+function unreachedLine(member: UnreachedMember): string {
+  return `not reached: ${displayName(member)}: ${REASONS[member.reason]}\n`;
 }
 
 async function tokensOf(options: ClientOptions): Promise<Tokens> {
@@ -112,12 +144,13 @@ async function tokensOf(options: ClientOptions): Promise<Tokens> {
   if (url === undefined && data !== undefined && (await isStopped(data))) return await offline(data);
   const client = await connect(options);
   return {
-    create: async ({ scope, domain, label, expires }) =>
+    create: async ({ scope, domain, label, expires, cluster }) =>
       await client.request<NewTokenBody>("POST", "/v1/tokens", {
         scope,
         ...(label === undefined ? {} : { label }),
         ...(domain === undefined ? {} : { domains: domain }),
         ...(expires === undefined ? {} : { expiresInSeconds: expires }),
+        cluster,
       }),
     list: async () => (await client.request<TokensBody>("GET", "/v1/tokens")).tokens,
     revoke: async (id) => await client.request("DELETE", `/v1/tokens/${encodeURIComponent(id)}`),
@@ -130,23 +163,31 @@ async function isStopped(data: string): Promise<boolean> {
 
 /** No node runs: whoever may write into the directory decides. Where none ever ran, nothing is made. */
 async function offline(data: string): Promise<Tokens> {
-  if ((await readTokens(data)).length === 0 && (await readTokenText(tokenPath(data))) === undefined) {
+  const { hasServed } = await import("../../daemon/stored-layout.ts");
+  if (!(await hasServed(data))) {
     throw new CliError(EXIT.usage, "INVALID_OPTIONS", `${data} is not the data directory of a node`);
   }
-  const store = await TokenStore.open(data);
+  const ofCluster = await ClusterTokens.open(data);
+  const store = await memberTokens(await TokenStore.open(data), ofCluster);
+  const outcome = async (id: string): Promise<UnreachedBody | undefined> => {
+    if (ofCluster.get(id) === undefined) return undefined;
+    const others = othersIn((await readTextIfThere(join(data, "members.json"))) ?? "");
+    return { unreached: others.map((record) => ({ peer: record.peer, name: nameIn(record), reason: "missing" })) };
+  };
   return {
-    create: async ({ scope, domain, label, expires }) => {
-      const { info, text } = await store.create({
+    create: async ({ scope, domain, label, expires, cluster }) => {
+      const { info, text } = await (cluster ? ofCluster : store).create({
         scope,
         ...(label === undefined ? {} : { label }),
         ...(domain === undefined ? {} : { domains: domain }),
         ...(expires === undefined ? {} : { expiresAt: Date.now() + expires * 1000 }),
       });
-      return { token: text, ...tokenBody(info) };
+      return { token: text, ...tokenBody(info), ...(await outcome(info.id)) };
     },
     list: async () => store.list().map(tokenBody),
     revoke: async (id) => {
       if (!(await store.revoke(id))) throw new CliError(EXIT.notFound, "NOT_FOUND", `no token has the id ${id}`);
+      return await outcome(id);
     },
   };
 }

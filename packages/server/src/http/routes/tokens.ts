@@ -1,8 +1,12 @@
+import { NodeInternals } from "@coppice/replication/internal";
 import type { FastifyInstance } from "fastify";
 import type { Scope } from "../../auth/grant.ts";
-import type { Tokens } from "../../auth/token-store.ts";
+import type { TokenRequest, Tokens } from "../../auth/token-store.ts";
 import { ServerError } from "../../error.ts";
-import type { NewTokenBody, TokensBody } from "../api.ts";
+import { UNREACHED_REASONS } from "../../members/member.ts";
+import { unreachedMembers } from "../../members/token-confirmations.ts";
+import type { NewTokenBody, TokensBody, UnreachedBody } from "../api.ts";
+import type { RouteContext } from "../groups/context.ts";
 import { exactObject, pathParameter } from "../server/schemas.ts";
 import { tokenBody } from "../server/token-body.ts";
 
@@ -11,6 +15,7 @@ interface CreateRequest {
   readonly scope: Scope;
   readonly domains?: readonly string[];
   readonly expiresInSeconds?: number;
+  readonly cluster?: boolean;
 }
 
 const NEEDS = { scope: "admin", over: "node" } as const;
@@ -30,6 +35,7 @@ const requestSchema = {
       description: "The domains that it can access; by default all",
     },
     expiresInSeconds: { type: "integer", minimum: 1, description: "By default it does not expire" },
+    cluster: { type: "boolean", description: "Whether every member accepts it (preview); by default only this node" },
   },
 } as const;
 
@@ -42,15 +48,27 @@ const properties = {
   expiresAt: { type: ["string", "null"] },
 } as const;
 
-const newTokenSchema = exactObject({
-  token: { type: "string", description: "The secret, which is returned only once" },
-  ...properties,
-});
-
-const tokensSchema = exactObject({ tokens: { type: "array", items: exactObject(properties) } });
+const cluster = { type: "boolean", description: "Present, and true, if every member accepts it" };
+const unreached = {
+  type: "array",
+  description: "For a token of the cluster: the members that have not confirmed the change",
+  items: exactObject({
+    peer: { type: "string" },
+    name: { type: "string" },
+    reason: { type: "string", enum: UNREACHED_REASONS },
+  }),
+};
+const token = { type: "string", description: "The secret, which is returned only once" };
+const required = Object.keys(properties);
+const tokenSchema = { ...exactObject({ ...properties, cluster }), required };
+const newTokenSchema = {
+  ...exactObject({ token, ...properties, cluster, unreached }),
+  required: ["token", ...required],
+};
+const tokensSchema = exactObject({ tokens: { type: "array", items: tokenSchema } });
 
 /** Making and revoking tokens. */
-export function tokenRoutes(app: FastifyInstance, tokens: Tokens): void {
+export function tokenRoutes(app: FastifyInstance, context: RouteContext, tokens: Tokens): void {
   app.get(
     "/v1/tokens",
     {
@@ -66,8 +84,11 @@ export function tokenRoutes(app: FastifyInstance, tokens: Tokens): void {
       schema: { summary: "Creates a token", tags: ["tokens"], body: requestSchema, response: { 200: newTokenSchema } },
     },
     async ({ body }): Promise<NewTokenBody> => {
-      const { expiresInSeconds, ...request } = body;
+      const { expiresInSeconds, cluster: isForCluster, ...request } = body;
       const expiry = expiresInSeconds === undefined ? {} : { expiresAt: Date.now() + expiresInSeconds * 1000 };
+      // Every token of a fleet is for all its servers.
+      if (isForCluster === true && context.fleet === undefined)
+        return await createForCluster(context, { ...request, ...expiry });
       const { info, text } = await tokens.create({ ...request, ...expiry });
       return { token: text, ...tokenBody(info) };
     },
@@ -80,14 +101,34 @@ export function tokenRoutes(app: FastifyInstance, tokens: Tokens): void {
         summary: "Revokes a token, and closes its streams",
         tags: ["tokens"],
         params: pathParameter("token", "The token's id"),
-        response: { 204: { type: "null" } },
+        response: { 200: exactObject({ unreached }), 204: { type: "null" } },
       },
     },
     async ({ params }, reply) => {
       if (!(await tokens.revoke(params.token))) {
         throw new ServerError("NOT_FOUND", `no token has the id ${params.token}; "coppice token list" shows them`);
       }
-      return reply.code(204).send();
+      const { members, closing } = context;
+      if (members?.tokenExchange?.tokens.get(params.token) === undefined) return reply.code(204).send();
+      return { unreached: await unreachedMembers(members, members.tokenExchange, closing) } satisfies UnreachedBody;
     },
   );
+}
+
+async function createForCluster(
+  { node, members, closing }: RouteContext,
+  request: TokenRequest,
+): Promise<NewTokenBody> {
+  if (members?.tokenExchange === undefined) {
+    const remedy = 'use a member that "coppice start" runs without --cluster-tokens off';
+    throw new ServerError("INVALID_REQUEST", `this node takes no cluster tokens: ${remedy}`);
+  }
+  const { membership } = new NodeInternals(node);
+  if (membership.phase === "removed") throw membership.refusal();
+  const { info, text } = await members.tokenExchange.tokens.create(request);
+  return {
+    token: text,
+    ...tokenBody(info),
+    unreached: await unreachedMembers(members, members.tokenExchange, closing),
+  };
 }
