@@ -224,6 +224,9 @@ export interface CrdtType<State, Value, Mutator extends View, View = Mutator> {
    */
   foresee?(state: State, deltas: Iterable<Uint8Array>): void;
 
+  /** @internal For a type whose encoded size says little about it: the memory of a state, also outside the heap. */
+  memoryBytes?(state: State): number;
+
   /** @internal Of the types that `sealed` returns. */
   readonly encryption?: Encryption<State>;
 

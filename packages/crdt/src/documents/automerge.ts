@@ -51,6 +51,12 @@ const SINCE_BYTES_MIN = 64 * 1024;
 /** Bounds the time of one call of Automerge. */
 const BATCH_EVENTS_MAX = 2000;
 
+/**
+ * The bytes of heap and WebAssembly memory, as measured with Automerge 3.5 for text, rows, keys and single keystrokes. An operation
+ * takes 5 to 170 if it was loaded, and 170 to 540 if it was applied since.
+ */
+const MEMORY = { document: 12_000, change: 160, loadedOperation: 48, appliedOperation: 300, savedByte: 3 };
+
 /** Events that were applied in one call, before the engine has passed them. */
 interface Batch {
   readonly deltas: readonly Uint8Array[];
@@ -78,10 +84,25 @@ class AutomergeState<T> {
   #saved: Uint8Array | undefined;
   #since: Uint8Array[] = [];
   #sinceBytes = 0;
+  readonly #loadedOperations: number;
+  /** Until the document changes. */
+  #memoryBytes: number | undefined;
 
   constructor(doc: A.Doc<T>, saved?: Uint8Array) {
     this.#doc = doc;
     this.#saved = saved;
+    this.#loadedOperations = saved === undefined ? 0 : A.stats(doc).numOps;
+  }
+
+  get memoryBytes(): number {
+    if (this.#memoryBytes !== undefined) return this.#memoryBytes;
+    const { numChanges, numOps } = A.stats(this.#doc);
+    return (this.#memoryBytes =
+      MEMORY.document +
+      MEMORY.change * numChanges +
+      MEMORY.loadedOperation * this.#loadedOperations +
+      MEMORY.appliedOperation * (numOps - this.#loadedOperations) +
+      MEMORY.savedByte * ((this.#saved?.length ?? 0) + this.#sinceBytes));
   }
 
   get doc(): A.Doc<T> {
@@ -96,6 +117,7 @@ class AutomergeState<T> {
 
   set doc(doc: A.Doc<T>) {
     this.#doc = doc;
+    this.#memoryBytes = undefined;
   }
 
   foresee(upcoming: Iterable<Uint8Array>): void {
@@ -386,6 +408,7 @@ export function automergeDoc<T extends object = Record<string, unknown>>(): Crdt
     view: (state) => new AutomergeCursor(state, undefined),
     apply: applyDelta,
     foresee: (state, deltas) => state.foresee(deltas),
+    memoryBytes: (state) => state.memoryBytes,
     join: (state, body, _ours, _theirs, touched) => {
       const theirs = body[0] === DIFFERENCE ? undefined : load<T>(body);
       const heads = A.getHeads(state.doc);

@@ -127,6 +127,7 @@ function withoutKeys(inner: AnyCrdtType, open: (state: SealedState) => SealedSta
     mutator: through((state: unknown, transaction) => inner.mutator(state, transaction)),
     view: (state) => inner.view(openedOf(state).state) as unknown,
     value: (state) => inner.value(openedOf(state).state) as unknown,
+    memoryBytes: ({ opened }) => (opened instanceof Opened ? (inner.memoryBytes?.(opened.state) ?? 0) : 0),
     explain: (error) => inner.explain?.(error),
     settle: (state, transaction, bytesMax = Infinity) => openedOf(state).writer.settle(transaction, bytesMax),
     watch(state, wake, listenerFailed, watcher) {

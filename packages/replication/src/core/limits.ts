@@ -26,8 +26,8 @@ export interface Limits {
   /** The bytes accepted from peers during a commit before their connections are paused. Default 32 MiB. */
   readonly uncommittedBytesMax: number;
   /**
-   * The size of loaded groups without handles (stored size, recent events and 2 KiB each). Above it, the least recently
-   * used are unloaded before `idleGraceMs`. Default 64 MiB.
+   * The size of loaded groups without handles (stored size, recent events and 2 KiB each; for Automerge also its
+   * estimated memory). Above it, the least recently used are unloaded before `idleGraceMs`. Default 64 MiB.
    */
   readonly idleBytesMax: number;
   /**

@@ -2,7 +2,7 @@
 import { PerformanceObserver, constants, performance } from "node:perf_hooks";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { resourceLimits } from "node:worker_threads";
+import { oldSpaceBytes } from "./old-space.ts";
 
 export interface Heap {
   readonly bytesMax: number;
@@ -59,14 +59,6 @@ class NodeHeap implements Heap {
     observer.observe({ entryTypes: ["gc"] });
     this.#isObserved = true;
   }
-}
-
-/** V8's own figure includes the young generation, which may be larger than a small old one. */
-function oldSpaceBytes(): number {
-  const flags = [process.env["NODE_OPTIONS"], ...process.execArgv].join(" ");
-  const flagged = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
-  const mebibytes = flagged || resourceLimits.maxOldGenerationSizeMb || Infinity;
-  return Math.min(mebibytes * 2 ** 20, getHeapStatistics().heap_size_limit);
 }
 
 /** V8 gives `gc` only to contexts that are created while its flag is set. */

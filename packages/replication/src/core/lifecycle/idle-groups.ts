@@ -24,22 +24,25 @@ export function idleGroups(
     else unused.push(group);
   }
   // Mostly all fit, and only the few whose time is over need a closer look.
-  const candidates = totalBytes(unused) > bytesMax ? unused : unused.filter(({ usedAt }) => now - usedAt >= graceMs);
+  const candidates =
+    totalBytes(unused, bytesMax) > bytesMax ? unused : unused.filter(({ usedAt }) => now - usedAt >= graceMs);
   const idle = candidates.filter(canUnload);
-  let bytes = totalBytes(idle);
+  let bytes = totalBytes(idle, bytesMax);
   idle.sort((a, b) => a.usedAt - b.usedAt);
   const over = idle.findIndex((group) => {
     if (now - group.usedAt < graceMs && bytes <= bytesMax) return true;
-    bytes -= bytesOf(group);
+    bytes -= bytesOf(group, bytesMax);
     return false;
   });
   return over < 0 ? idle : idle.slice(0, over);
 }
 
-function totalBytes(groups: readonly Group[]): number {
-  return groups.reduce((sum, group) => sum + bytesOf(group), 0);
+function totalBytes(groups: readonly Group[], bytesMax: number): number {
+  return groups.reduce((sum, group) => sum + bytesOf(group, bytesMax), 0);
 }
 
-export function bytesOf({ stateBytes, journalBytes, engine }: Group): number {
-  return GROUP_BYTES + stateBytes + journalBytes + (engine?.recentBytes ?? 0);
+/** An estimate fills at most a quarter of `bytesMax`. Clients keep no group open, so a large one would be loaded for each edit. */
+export function bytesOf({ stateBytes, journalBytes, engine }: Group, bytesMax: number = Infinity): number {
+  const estimate = Math.min(engine?.type.memoryBytes?.(engine.state) ?? 0, bytesMax / 4);
+  return GROUP_BYTES + stateBytes + journalBytes + (engine?.recentBytes ?? 0) + estimate;
 }
