@@ -4,16 +4,9 @@ import { cp, mkdir, readFile, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { WebSocket } from "ws";
-import { run } from "../../packages/server/src/cli/program.ts";
+import { isDue } from "../../scripts/turns.mjs";
+import { ask } from "./ask.test-support.ts";
 import { Daemon, temporaryDirectory, until } from "./daemon.test-support.ts";
-
-/** What a command prints, and its exit status unless that is 0. */
-async function ask({ data }: Pick<Daemon, "data">, ...args: string[]): Promise<string> {
-  let text = "";
-  const out = (more: string): void => void (text += more);
-  const status = await run([...args, "--data", data], { out, err: out, isTerminal: false, isErrTerminal: false });
-  return status === 0 ? text.trim() : `${text}exit ${status}`;
-}
 
 const start = async (name: string, ...args: string[]): Promise<Daemon> =>
   await Daemon.start(await temporaryDirectory(), "--name", name, ...args);
@@ -75,7 +68,7 @@ test("invited members share a token, and its revocation outlasts an old disk", {
   await until(async () => (await get(ann, spare)).status === 401);
 });
 
-test(
+test.runIf(isDue("cluster tokens through a hub"))(
   "tokens pass through a member without HTTP, and only stored changes are confirmed",
   { timeout: 300_000 },
   async () => {

@@ -123,8 +123,8 @@ async function createForCluster(
     const remedy = 'use a member that "coppice start" runs without --cluster-tokens off';
     throw new ServerError("INVALID_REQUEST", `this node takes no cluster tokens: ${remedy}`);
   }
-  const { membership } = new NodeInternals(node);
-  if (membership.phase === "removed") throw membership.refusal();
+  const refusal = new NodeInternals(node).membership.refusal();
+  if (refusal !== undefined) throw refusal;
   const { info, text } = await members.tokenExchange.tokens.create(request);
   return {
     token: text,
