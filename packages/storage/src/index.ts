@@ -85,4 +85,5 @@ export { domainKeyPrefixes, hasGroups, replaceInventoryOf } from "./store/domain
 export { RECEIPT_SPACE, TAILS_KEY } from "./store/formats/store-keys.ts";
 export type { NodePlacement } from "./store/node-placement.ts";
 export { PLACED_SECRET } from "./store/placement.ts";
+export { decodePlacement } from "./store/formats/placement-record.ts";
 export { recordedPlaces } from "./store/places.ts";

@@ -4,10 +4,11 @@ import { connect } from "node:net";
 import { formatGroupId, parseGroupId } from "@coppice/storage/basics";
 import type { Problem } from "../http/server/problem.ts";
 import { readTokenText } from "../auth/token-files.ts";
-import { readEndpoint, tokenPath } from "../daemon/files.ts";
+import { type Endpoint, readEndpoint, tokenPath } from "../daemon/files.ts";
 import { describeForeignResponse, parseObject } from "../http-client/foreign-response.ts";
 import { readEvents } from "../http-client/event-stream.ts";
 import { CliError, EXIT, exitStatus } from "./failure.ts";
+import { leadsElsewhere } from "./own-endpoint.ts";
 
 export interface Connection {
   readonly url: string;
@@ -57,9 +58,18 @@ const PORTS: ReadonlyMap<string, number> = new Map([
 ]);
 
 /** Whether a node serves a data directory. One that was killed has left its address, at which nobody listens. */
-export async function isServed(data: string): Promise<boolean> {
+export async function isServed(data: string, timeoutMs: number): Promise<boolean> {
   const endpoint = await readEndpoint(data);
-  if (endpoint === undefined) return false;
+  return endpoint !== undefined && (await isListening(endpoint)) && !(await isForeign(data, endpoint, timeoutMs));
+}
+
+function isForeign(data: string, endpoint: Endpoint, timeoutMs: number): Promise<boolean> {
+  return leadsElsewhere(data, endpoint, (url, token) =>
+    new Client({ url, token, timeoutMs, pid: endpoint.pid, data }).request("POST", "/v1/endpoint", {}),
+  );
+}
+
+async function isListening(endpoint: Endpoint): Promise<boolean> {
   const { protocol, hostname, port } = new URL(endpoint.url);
   const host = hostname.replaceAll(/[[\]]/g, "");
   const socket = connect({ host, port: port === "" ? (PORTS.get(protocol) ?? 0) : Number(port) });
@@ -82,6 +92,14 @@ async function fromDirectory(data: string, file: string, timeoutMs: number): Pro
       EXIT.unreachable,
       "UNREACHABLE",
       `no node runs on ${data}, or none that serves HTTP; start it: coppice start --data ${data}`,
+    );
+  }
+  if (await isForeign(data, endpoint, timeoutMs)) {
+    const cause = `the node at ${endpoint.url} runs on another directory, of which this may be a copy`;
+    throw new CliError(
+      EXIT.unreachable,
+      "UNREACHABLE",
+      `no node runs on ${data}: ${cause}. To reach that node, pass --url`,
     );
   }
   return { url: endpoint.url, token: await loadToken(file), timeoutMs, pid: endpoint.pid, data };

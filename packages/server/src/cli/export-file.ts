@@ -130,7 +130,10 @@ async function exported(
   if (fleet !== undefined) {
     return { chunks: (await import("../daemon/fleet-transfer.ts")).exportFleet(fleet, { signal, ...selection }) };
   }
-  if (data !== undefined && (storage !== undefined || (url === undefined && !(await isServed(data))))) {
+  if (
+    data !== undefined &&
+    (storage !== undefined || (url === undefined && !(await isServed(data, options.timeout))))
+  ) {
     const { exportDirectory } = await import("../daemon/offline.ts");
     return {
       chunks: exportDirectory(data, { storage, history, signal, ...selection }),

@@ -298,3 +298,30 @@ describe("a program's directory", () => {
     await expect(coppice("backup", file)).rejects.toThrow("several engines");
   });
 });
+
+describe("the missing folder of a domain that never had a group", () => {
+  const domains = ["cache.storage=level:@/cache", "views.storage=level:@/views"];
+  const wipe = (name: string): Promise<void> => rm(join(root, name), { recursive: true });
+
+  test("stops neither a start nor a command, unlike that of a used domain", async () => {
+    await visit({ domains, fresh: true });
+    for (const command of [["check"], ["export", file]]) await wipe("cache").then(() => coppice(...command));
+    await wipe("cache");
+    expect(await visit({ domains })).toBe("2 2");
+    await wipe("cache");
+    expect(await visit({ domains: domains.slice(1) })).toBe("3 3");
+    await wipe("views");
+    await expect(visit({ domains })).rejects.toThrow("the domain views is stored in");
+  });
+
+  test("stops a start if no record proves that", async () => {
+    await visit({ domains });
+    await wipe("cache");
+    await writeFile(join(data, "secrets/placement"), "{");
+    await expect(visit({ domains })).rejects.toThrow("the domain cache is stored in");
+    await wipe("data/secrets/placement");
+    const layout = join(data, "storage.json");
+    await writeFile(layout, (await readFile(layout, "utf8")).replace(/"directory".*/, ""));
+    await expect(visit({ domains })).rejects.toThrow("the domain cache is stored in");
+  });
+});

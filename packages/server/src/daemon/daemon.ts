@@ -41,7 +41,7 @@ import { type LayoutChange, checkLayoutChange, layoutToRecord } from "./layout-c
 import type { Subject } from "./placement-errors.ts";
 import { detectLayout } from "./stored-layout.ts";
 import { availableTypes, checkDomainTypes } from "./types.ts";
-import { namingHolder, readTokenPath, removeEndpoint, tokenPath, writeEndpoint } from "./files.ts";
+import { directoryId, namingHolder, readTokenPath, removeEndpoint, tokenPath, writeEndpoint } from "./files.ts";
 import { keepPorts, withFormerPorts } from "./listen-ports.ts";
 import { Invites } from "../admission/invites.ts";
 import { type Membership, openMembership } from "./membership.ts";
@@ -328,6 +328,9 @@ async function openGateway(
   if (expectsPeers && tokenExchange?.tokens.accepted.list().length !== 0) await tokenExchange?.firstAnswer();
   const describe = (name: string): GatewayDomain => describeDomain(options, served.storage, name);
   const { tlsFiles: _files, drainMs: _drainMs, ...listening } = http;
+  const directory = await directoryId(data);
+  const publish = async (): Promise<void> =>
+    await writeEndpoint(data, { url: gateway.url, pid: process.pid, peerId: served.node.id, directory });
   const gateway = await startGateway({
     ...listening,
     ...served,
@@ -341,11 +344,17 @@ async function openGateway(
         .filter(isInDirectory)
         .flatMap(({ location }) => location ?? []),
     ],
+    // On a full disk, the id alone must do.
+    markDirectory: () =>
+      publish().then(
+        () => directory,
+        () => directory,
+      ),
     processMetrics: true,
     onError: logFailures(log),
   });
   try {
-    await writeEndpoint(data, { url: gateway.url, pid: process.pid, peerId: served.node.id });
+    await publish();
   } catch (error) {
     await gateway.close();
     throw error;

@@ -7,7 +7,9 @@
  * | `storage.json`  | 0600 | where its groups are stored, see layout.ts                          |
  * | `listen.json`   | 0600 | the ports it was given, see listen-ports.ts                         |
  */
-import { readFile, rename, rm, writeFile } from "node:fs/promises";
+import { randomUUID } from "node:crypto";
+import { readFile, rename, rm, stat, writeFile } from "node:fs/promises";
+import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import { StorageError } from "@coppice/storage/basics";
 import { ServerError } from "../error.ts";
@@ -20,6 +22,10 @@ export interface Endpoint {
   /** The node's process. */
   readonly pid: number;
   readonly peerId: string;
+  /** The {@link directoryId} of the node's data directory. */
+  readonly directory?: string | undefined;
+  /** New each time that the file is written. */
+  readonly mark?: string | undefined;
 }
 
 export function tokenPath(data: string): string {
@@ -37,9 +43,35 @@ export function endpointPath(data: string): string {
 /** Written whole or not at all: a reader never sees half of it. */
 export async function writeEndpoint(data: string, endpoint: Endpoint): Promise<void> {
   const path = endpointPath(data);
-  const draft = `${path}.${process.pid}`;
-  await writeFile(draft, `${JSON.stringify(endpoint)}\n`, { mode: PRIVATE });
-  await rename(draft, path);
+  const mark = randomUUID();
+  const draft = `${path}.${mark}`;
+  try {
+    await writeFile(draft, `${JSON.stringify({ ...endpoint, mark })}\n`, { mode: PRIVATE });
+    await rename(draft, path);
+  } finally {
+    await rm(draft, { force: true });
+  }
+}
+
+/** The same through links and bind mounts, and another one for a copy or a mounted snapshot. */
+export async function directoryId(path: string): Promise<string> {
+  const { dev, ino } = await stat(path, { bigint: true });
+  const machine = await readFile("/proc/sys/kernel/random/boot_id", "utf8").catch(() => hostname());
+  return `${machine.trim()}:${dev}:${ino}`;
+}
+
+/** Where the data directory was when `storage.json` was written, if that says so. */
+export async function recordedDirectory(data: string): Promise<string | undefined> {
+  return await readFile(join(data, "storage.json"), "utf8")
+    .then((text) => (JSON.parse(text) as { readonly directory?: string }).directory)
+    .catch(() => undefined);
+}
+
+/** The data directory of which this one is a copy, if it is still in its place. */
+export async function originalOf(data: string): Promise<string | undefined> {
+  const original = await recordedDirectory(data);
+  if (original === undefined || (await recordedDirectory(original)) !== original) return undefined;
+  return (await directoryId(original)) === (await directoryId(data)) ? undefined : original;
 }
 
 /** Undefined when no node has been started, or the last one stopped in order. */
@@ -52,8 +84,9 @@ export async function readEndpoint(data: string): Promise<Endpoint | undefined> 
     throw error;
   }
   try {
-    const { url, pid, peerId } = JSON.parse(text) as Partial<Endpoint>;
-    if (typeof url === "string" && typeof pid === "number" && typeof peerId === "string") return { url, pid, peerId };
+    const { url, pid, peerId, directory, mark } = JSON.parse(text) as Partial<Endpoint>;
+    if (typeof url === "string" && typeof pid === "number" && typeof peerId === "string")
+      return { url, pid, peerId, directory, mark };
   } catch (cause) {
     throw new ServerError("INVALID_OPTIONS", `${endpointPath(data)} is damaged; restart the node`, { cause });
   }

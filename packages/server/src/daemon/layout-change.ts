@@ -13,6 +13,7 @@ import {
   storedTwice,
   subjectName,
 } from "./placement-errors.ts";
+import { isUnused } from "./unused-domains.ts";
 
 export interface LayoutChange {
   readonly data: string;
@@ -38,7 +39,7 @@ export async function checkLayoutChange(change: LayoutChange): Promise<void> {
         `${subjectName(subject)} is now stored in ${nameOf(to)}, and no longer in ${nameOf(from)}`,
       );
     } else if (from !== undefined && (await isAbsent(from))) {
-      if (!isFresh(subject)) throw missingStorage(subject, nameOf(from));
+      if (!isFresh(subject) && !(await isUnused(data, now, subject))) throw missingStorage(subject, nameOf(from));
       log("warn", "storage-fresh", `${subjectName(subject)} starts empty, because ${nameOf(from)} is missing`);
     }
     const other = await otherEngineAt(to);
@@ -74,7 +75,7 @@ async function checkMove(
   }
   if (former !== undefined && former.size > 0) throw storedElsewhere(data, subject, from, to);
   if (await isMovedWithoutGroups(change, subject, to)) return;
-  if (former === undefined) throw missingStorage(subject, nameOf(from));
+  if (former === undefined && !(await isUnused(data, now, subject))) throw missingStorage(subject, nameOf(from));
   // The node's own storage has no groups, but it has the identity under which its domains were written.
   if (subject === undefined && before?.domains.size !== 0) throw storedElsewhere(data, subject, from, to);
 }

@@ -26,7 +26,7 @@ import { ServerError } from "../error.ts";
 import type { GroupBody } from "../http/api.ts";
 import { checkOpened } from "./check-opened.ts";
 import { isAbsent, otherEngineAt, storagesIn } from "./engine-files.ts";
-import { namingHolder } from "./files.ts";
+import { namingHolder, originalOf, readEndpoint } from "./files.ts";
 import {
   type Layout,
   PLAIN_LAYOUT,
@@ -35,6 +35,7 @@ import {
   homeOf,
   isInDirectory,
   layoutOf,
+  isSameStorage,
   isVolatile,
   nameOf,
   readLayout,
@@ -43,6 +44,7 @@ import {
 } from "./layout.ts";
 import { missingStorage, otherEngine } from "./placement-errors.ts";
 import { UNKNOWN_SCHEME, storedLayout } from "./stored-layout.ts";
+import { isUnused } from "./unused-domains.ts";
 
 interface StorageOption {
   /** The URI of one storage, to be used instead of those of the data directory. */
@@ -315,6 +317,7 @@ export async function openToWrite(data: string, isFresh: boolean = false): Promi
       `the node of ${data} stores in memory, where nothing would be kept: name a new directory`,
     );
   }
+  await checkApart(data, layout);
   if (!isFresh) await checkPlaces(data, layout);
   return await openChecked(data, layout, isFresh);
 }
@@ -356,15 +359,33 @@ export async function existingLayout(data: string, storage?: string): Promise<La
   if (storage !== undefined) return await namedLayout(data, storage);
   const layout = await storedLayout(data);
   if (layout === undefined) throw new ServerError("INVALID_OPTIONS", `${data} is not the data directory of a node`);
+  await checkApart(data, layout);
   await checkPlaces(data, layout);
   return layout;
+}
+
+/** Throws `INVALID_OPTIONS` for the copy of a running node's directory, if it leads to a storage of that node. */
+async function checkApart(data: string, layout: Layout): Promise<void> {
+  const original = await originalOf(data);
+  if (original === undefined || (await readEndpoint(data)) === undefined) return;
+  const theirs = targetsOf(original, (await readLayout(original)) ?? PLAIN_LAYOUT);
+  const shared = targetsOf(data, layout).find(
+    (own) => !isVolatile(own) && theirs.some((other) => isSameStorage(own, other)),
+  );
+  if (shared === undefined) return;
+  const remedy = "name each copied storage with --storage";
+  throw new ServerError(
+    "INVALID_OPTIONS",
+    `${data} is a copy of ${original}, but does not include ${nameOf(shared)}: ${remedy}`,
+  );
 }
 
 /** Throws `INVALID_OPTIONS` when a storage of the layout is missing: opening it would make an empty one. */
 async function checkPlaces(data: string, layout: Layout): Promise<void> {
   for (const subject of [undefined, ...layout.domains.keys()]) {
     const target = storageOf(data, layout, subject);
-    if (await isAbsent(target)) throw missingStorage(subject, nameOf(target));
+    if ((await isAbsent(target)) && !(await isUnused(data, layout, subject)))
+      throw missingStorage(subject, nameOf(target));
     if (target.scheme !== UNKNOWN_SCHEME) continue;
     const remedy = `run the command for each storage, beginning with --storage ${nameOf(homeOf(data, layout))}`;
     throw new ServerError(

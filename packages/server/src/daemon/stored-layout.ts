@@ -1,6 +1,5 @@
 // Finds where a data directory has its data. Only a daemon or a move leaves `storage.json`; a program or a restore does not.
 import { hasGroups, recordedPlaces } from "@coppice/storage";
-import { readIfThere } from "@coppice/storage/private-file";
 import { type StorageTarget, openStorage, parseStorageTarget } from "@coppice/storage/registry";
 import { join, resolve } from "node:path";
 import { unescape } from "node:querystring";
@@ -16,6 +15,7 @@ import {
   nameOf,
   readLayout,
 } from "./layout.ts";
+import { readPlacement } from "./unused-domains.ts";
 
 /** The scheme of a storage that only the program which configured it can open. Its location is the backend's name. */
 export const UNKNOWN_SCHEME = "unknown";
@@ -59,11 +59,10 @@ async function storageAt(directory: string, preferred?: StorageTarget): Promise<
   throw invalid(`${directory} has groups in several engines: name the current one with ${options}`);
 }
 
-/** Reads the secret as a file, since the engine may be locked or damaged. */
 async function recordedDomains(home: StorageTarget): Promise<Map<string, DomainPlace> | undefined> {
-  const text = isInDirectory(home) ? await readIfThere(join(home.location ?? "", "secrets", "placement")) : undefined;
-  if (text === undefined) return undefined;
-  const places = [...recordedPlaces(Buffer.from(text), nameOf(home))];
+  const record = isInDirectory(home) ? await readPlacement(home) : undefined;
+  if (record === undefined) return undefined;
+  const places = [...recordedPlaces(record, nameOf(home))];
   return new Map(places.map(([domain, place]) => [domain, { storage: targetAt(place), inMemory: false }]));
 }
 

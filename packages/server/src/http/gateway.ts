@@ -49,6 +49,7 @@ import { browserSessionRoutes, dashboardRoutes } from "./dashboard/routes.ts";
 import { drainRoutes } from "./routes/drain.ts";
 import { documentRoutes } from "./routes/documents.ts";
 import { domainRoutes } from "./routes/domains.ts";
+import { endpointRoute } from "./routes/endpoint.ts";
 import { exportRoutes } from "./routes/export.ts";
 import { supersededRoutes } from "./routes/superseded.ts";
 import { garbageRoutes } from "./routes/garbage.ts";
@@ -127,6 +128,8 @@ export interface GatewayOptions {
   readonly members?: Members;
   /** Where the node stores, for the diagnosis of its disks. Default: none. */
   readonly directories?: readonly string[];
+  /** @internal Rewrites `endpoint.json`, and returns the id of its directory. */
+  readonly markDirectory?: () => Promise<string>;
   /** When `/v1/ready` returns 200 after the start. Default `serving`: unless the node is far behind its peers. */
   readonly readyWhen?: ReadyWhen;
   /** Views to serve. Their loaders run before the server is reachable. Default: none. */
@@ -171,6 +174,7 @@ const OPTIONS: OptionNames<GatewayOptions> = {
   invites: true,
   members: true,
   directories: true,
+  markDirectory: true,
   readyWhen: true,
   views: true,
   automergeDomain: true,
@@ -438,6 +442,7 @@ function addRoutes(
   verificationRoutes(app, context);
   peerRoutes(app, context);
   snapshotRoutes(app, context);
+  if (options.markDirectory !== undefined) endpointRoute(app, options.markDirectory);
   backupRoutes(app, context, options.backups);
   watchRoutes(app, context, hub);
   socketRoutes(app, context, hub);

@@ -83,7 +83,10 @@ export class Placement {
     const settled: string[] = [];
     for (const domain of domains) {
       const { adapter } = this.#environment.configOf(domain);
-      if (this.#fresh.has(domain) || (await this.#hasGroups(adapter, domain))) settled.push(domain);
+      const givesUp =
+        this.#fresh.has(domain) &&
+        (this.#places.has(domain) || (await this.#hasGroups(this.#environment.home, domain)));
+      if (givesUp || (await this.#hasGroups(adapter, domain))) settled.push(domain);
     }
     await this.tryToRecord(settled);
   }

@@ -125,7 +125,7 @@ async function selected(options: GroupsOptions): Promise<readonly GroupBody[]> {
 /** Of the node when one runs, else from its directory. Who watches waits for a node, and must not keep it from starting. */
 async function sourceOf(options: GroupsOptions): Promise<AsyncIterable<GroupBody>> {
   const { data, url, prefix, watch: isWatching } = options;
-  if (isWatching === undefined && url === undefined && data !== undefined && !(await isServed(data))) {
+  if (isWatching === undefined && url === undefined && data !== undefined && !(await isServed(data, options.timeout))) {
     const { groupsIn, isDataDirectory } = await import("../../daemon/offline.ts");
     // That says how to start one.
     if (!(await isDataDirectory(data))) return listGroups(await connect(options), prefix);

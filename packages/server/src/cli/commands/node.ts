@@ -248,7 +248,7 @@ function recoverCommand(program: Command, { streams }: CliContext): void {
     .addHelpText("after", "\nExamples:\n  $ coppice recover --dry-run --data ./a\n  $ coppice recover --data ./a");
   withConnection(command).action(async (options: RecoverOptions) => {
     const { data, url, dryRun = false } = options;
-    if (dryRun && url === undefined && data !== undefined && !(await isServed(data))) {
+    if (dryRun && url === undefined && data !== undefined && !(await isServed(data, options.timeout))) {
       const { listDirectory } = await import("../../daemon/offline.ts");
       const stored = await listDirectory(data);
       streams.out(options.json === true ? jsonLine(stored) : describeStored(stored));

@@ -141,7 +141,7 @@ function unreachedLine(member: UnreachedMember): string {
 
 async function tokensOf(options: ClientOptions): Promise<Tokens> {
   const { data, url } = options;
-  if (url === undefined && data !== undefined && (await isStopped(data))) return await offline(data);
+  if (url === undefined && data !== undefined && (await isStopped(data, options.timeout))) return await offline(data);
   const client = await connect(options);
   return {
     create: async ({ scope, domain, label, expires, cluster }) =>
@@ -157,8 +157,8 @@ async function tokensOf(options: ClientOptions): Promise<Tokens> {
   };
 }
 
-async function isStopped(data: string): Promise<boolean> {
-  return (await stat(data).catch(() => undefined)) !== undefined && !(await isServed(data));
+async function isStopped(data: string, timeoutMs: number): Promise<boolean> {
+  return (await stat(data).catch(() => undefined)) !== undefined && !(await isServed(data, timeoutMs));
 }
 
 /** No node runs: whoever may write into the directory decides. Where none ever ran, nothing is made. */

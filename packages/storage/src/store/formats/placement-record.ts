@@ -17,7 +17,11 @@ export function encodePlacement({ home, domains }: PlacementRecord): Uint8Array 
   return new TextEncoder().encode(JSON.stringify({ version: VERSION, home, domains: Object.fromEntries(domains) }));
 }
 
-/** A damaged record counts as absent, because the next start rebuilds it. Throws `UNSUPPORTED_FORMAT`. */
+/**
+ * A damaged record counts as absent, because the next start rebuilds it. Throws `UNSUPPORTED_FORMAT`.
+ *
+ * @internal For the other packages of this project.
+ */
 export function decodePlacement(bytes: Uint8Array | undefined): PlacementRecord | undefined {
   const { version, home, domains } = parse(bytes) ?? {};
   if (typeof version === "number" && version > VERSION) throw newerFormat("a placement record", version);
