@@ -6,7 +6,7 @@ const MB = 1e6;
 
 /** A heap of 1 000 MB with the program's own data, and groups of 100 MB each. */
 function setUp(ownMb: number, handles: readonly number[]) {
-  const sizes = { stateBytes: 2 * MB, journalBytes: 0, engine: { bytes: 2 * MB, recentBytes: 0 } };
+  const sizes = { stateBytes: 2 * MB, journalBytes: 0, engine: { type: {}, bytes: 2 * MB, recentBytes: 0 } };
   const groups = handles.map((count, usedAt) => ({ ...sizes, handles: count, watchers: 0, usedAt }) as Group);
   const active = new Set(groups);
   const live = () => (ownMb + 100 * active.size) * MB;
