@@ -37,12 +37,15 @@ test.runIf(process.platform === "linux")(
   "three pods become one cluster, pass their probes, and stop in order",
   async () => {
     const root = await temporaryDirectory();
-    const [, script = ""] =
-      /```sh\n(coppice token init.*?)```/s.exec(await readFile(join(ROOT, "docs/operations/deployment.md"), "utf8")) ??
-      [];
-    const token = /cop_\S+/.exec((await shell(script, root)).output)?.[0];
+    const guide = await readFile(join(ROOT, "docs/operations/deployment.md"), "utf8");
+    const [, script = ""] = /```sh\n(coppice token init.*?)```/s.exec(guide) ?? [];
+    const [, create = ""] = /kubectl exec coppice-0 -- (coppice token create.*)/.exec(guide) ?? [];
+    await shell(script, root);
     const pods = await Promise.all([startPod(root, 0), startPod(root, 1), startPod(root, 2)]);
     const [first, , last] = pods;
+    const members = async (): Promise<string> => (await shell("coppice members", root, first.variables)).output;
+    await expect.poll(members).toMatch(/linked.*linked/s);
+    const token = /cop_\S+/.exec((await shell(create, root, first.variables)).output)?.[0];
     for (const { probe, ready } of pods) {
       expect([await probe("startup"), await probe("liveness")]).toEqual([200, 200]);
       await expect.poll(() => probe("readiness")).toBe(200);
