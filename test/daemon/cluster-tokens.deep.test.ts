@@ -72,12 +72,12 @@ test.runIf(isDue("cluster tokens through a hub"))(
   "tokens pass through a member without HTTP, and only stored changes are confirmed",
   { timeout: 300_000 },
   async () => {
-    const hub = await start("hub", "--allow-any", "--http", "off");
+    const hub = await start("hub", "--allow-any", "--cluster-tokens", "on", "--http", "off");
     const spoke = ["--peer", hub.listenAddress, "--introductions", "off"];
     const [ann, bob, cat] = await Promise.all([
       start("ann", ...spoke),
       start("bob", ...spoke, "--interest", "notes"),
-      start("cat", ...spoke, "--cluster-tokens", "off"),
+      start("cat", ...spoke, "--allow-any"),
     ]);
     await lists(ann, /bob +indirect.*cat +indirect/s);
     const [token, other] = await Promise.all([create(ann, "--cluster", "--scope", "admin"), create(bob, "--cluster")]);

@@ -158,7 +158,8 @@ export const SETTINGS: readonly Setting[] = [
     name: "clusterTokens",
     kind: "choice",
     option: "--cluster-tokens <on|off>",
-    description: "accept the tokens that any member creates for the cluster; default: on",
+    description:
+      "accept the tokens that any member creates for the cluster; default: on, but off with --allow-any and no network key",
     choices: ["on", "off"],
   },
   {

@@ -142,7 +142,11 @@ export async function daemonOptions(settings: Settings): Promise<DaemonOptions> 
     peers: settings.peer,
     allow: allowAny ? "any" : allow,
     introductions: settings.introductions === undefined ? allow === undefined : settings.introductions === "on",
-    clusterTokens: settings.clusterTokens !== "off",
+    // Otherwise anybody who reaches the node could give themselves an admin token.
+    clusterTokens:
+      settings.clusterTokens === undefined
+        ? !allowAny || settings.networkKeyFile !== undefined
+        : settings.clusterTokens === "on",
     mdns: settings.mdns,
     networkKeyFile: settings.networkKeyFile,
     invite: settings.join === undefined ? undefined : parseInvite(settings.join),

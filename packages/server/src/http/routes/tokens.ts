@@ -120,7 +120,7 @@ async function createForCluster(
   request: TokenRequest,
 ): Promise<NewTokenBody> {
   if (members?.tokenExchange === undefined) {
-    const remedy = 'use a member that "coppice start" runs without --cluster-tokens off';
+    const remedy = 'use a member that "coppice start" runs with --cluster-tokens on';
     throw new ServerError("INVALID_REQUEST", `this node takes no cluster tokens: ${remedy}`);
   }
   const refusal = new NodeInternals(node).membership.refusal();
