@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
 import { gCounter } from "@coppice/crdt";
-import { memoryStorage } from "@coppice/storage";
+import { createGroupStore, memoryStorage } from "@coppice/storage";
 import { describe, expect, it } from "vitest";
 import type { Node } from "../member/node.ts";
 import { Ghost, Grove } from "./nodes.test-support.ts";
@@ -104,6 +104,25 @@ describe("verify", () => {
     const report = await a.verify("c");
     expect([...report.peers]).toEqual([["b", "equal"]]);
     expect(report).toMatchObject({ divergent: [], digest: counter.digest() });
+  });
+
+  it("finds a group equal that was unloaded before the answer came", { tags: "deep" }, async () => {
+    await using grove = new Grove();
+    const a = await grove.start("a", [], { idleGraceMs: 10, limits: { idleBytesMax: 1024 } });
+    const storage = createGroupStore(memoryStorage());
+    await grove.start("b", ["a"], { storage });
+    const counter = await a.open("c", gCounter);
+    await counter.mutate((c) => c.increment(1), { ack: { replicas: 1 } });
+    await Promise.all([a.snapshot(), grove.stop("b")]);
+    const load = storage.load.bind(storage);
+    storage.load = async (id) => {
+      counter.close();
+      await expect.poll(() => a.group("c")?.phase).toBe("stored");
+      return await load(id);
+    };
+    await grove.start("b", ["a"], { storage });
+    await expect.poll(() => a.members("c")).toHaveLength(2);
+    expect([...(await a.verify("c", { timeoutMs: 60_000 })).peers]).toEqual([["b", "equal"]]);
   });
 
   it("names a peer that holds another content for the same events", async () => {

@@ -13,8 +13,12 @@ import type { Peer } from "../peers/peer.ts";
  */
 export type Verdict = "equal" | "other-events" | "divergent" | "unreadable";
 
+type Content = Pick<Check, "epoch" | "digest" | "hash">;
+
 interface Question {
   readonly group: Group;
+  /** As of the question, because the group may be unloaded before an answer comes. */
+  readonly asked: Content;
   readonly left: Set<PeerId>;
   readonly verdicts: Map<PeerId, Verdict>;
   readonly done: (verdicts: ReadonlyMap<PeerId, Verdict>) => void;
@@ -34,7 +38,8 @@ export class Verification {
   ask(group: Group, done: Question["done"]): () => void {
     const peers = this.#core.peers.of(group);
     const id = ++this.#lastId;
-    const question = { group, left: new Set(peers.map((peer) => peer.id)), verdicts: new Map(), done };
+    const asked = peers.length === 0 ? NOTHING : contentOf(group);
+    const question = { group, asked, left: new Set(peers.map((peer) => peer.id)), verdicts: new Map(), done };
     this.#questions.set(id, question);
     for (const peer of peers) peer.post(encodeAnyMessage({ ...NOTHING, key: group.key, id }));
     if (peers.length === 0) this.#end(id);
@@ -45,7 +50,7 @@ export class Verification {
     if (!check.isReply) return this.#answer(peer, check);
     const question = this.#questions.get(check.id);
     if (question === undefined || !question.left.delete(peer.id)) return;
-    question.verdicts.set(peer.id, verdict(question.group, check));
+    question.verdicts.set(peer.id, verdict(question, check));
     if (question.left.size === 0) this.#end(check.id);
   }
 
@@ -54,16 +59,7 @@ export class Verification {
     if (group === undefined) return peer.post(encodeAnyMessage({ ...NOTHING, key, id, isReply: true }));
     this.#core.load(group, () => {
       this.#core.respond(group, () => {
-        const { epoch } = group;
-        const reply: Check = {
-          kind: "check",
-          key,
-          epoch,
-          id,
-          isReply: true,
-          digest: group.digest(),
-          hash: hash(group),
-        };
+        const reply: Check = { kind: "check", key, id, isReply: true, ...contentOf(group) };
         return () => peer.reply(encodeAnyMessage(reply), key);
       });
     });
@@ -84,9 +80,17 @@ function hash(group: Group): string {
   return engine === undefined || engine.hasUnknownType ? "" : bytesToHex(sha256(engine.canonical()));
 }
 
-function verdict(group: Group, check: Check): Verdict {
-  if (check.epoch !== group.epoch || !equalDigest(check.digest, group.digest())) return "other-events";
-  const ours = hash(group);
-  if (ours === "" || check.hash === "") return "unreadable";
-  return ours === check.hash ? "equal" : "divergent";
+function contentOf(group: Group): Content {
+  return { epoch: group.epoch, digest: [...group.digest()], hash: hash(group) };
+}
+
+function verdict({ group, asked }: Question, check: Check): Verdict {
+  const hasSameEvents = ({ epoch, digest }: Content): boolean =>
+    epoch === check.epoch && equalDigest(digest, check.digest);
+  const isCurrent =
+    group.engine !== undefined && hasSameEvents({ epoch: group.epoch, digest: group.digest(), hash: "" });
+  const ours = isCurrent && (asked.hash !== check.hash || !hasSameEvents(asked)) ? contentOf(group) : asked;
+  if (!hasSameEvents(ours)) return "other-events";
+  if (ours.hash === "" || check.hash === "") return "unreadable";
+  return ours.hash === check.hash ? "equal" : "divergent";
 }
