@@ -373,7 +373,7 @@ export class Driver {
     this.noticed.set(code, (this.noticed.get(code) ?? 0) + 1);
     const group = about.group === undefined ? {} : { group: formatGroupId(about.group) };
     const peer = about.peer === undefined ? {} : { peer: about.peer };
-    logger[isGoodNews(code) ? "info" : "warn"]({ code, ...group, ...peer }, message);
+    logger[needsNoAction(code) ? "info" : "warn"]({ code, ...group, ...peer }, message);
     for (const watcher of this.noticeWatchers ?? []) watcher({ code, message, ...about });
     callBack(
       () => onNotice({ code, message, ...about }),
@@ -413,9 +413,9 @@ export class Driver {
   }
 }
 
-/** Notices that something is well again. */
-function isGoodNews(code: string): boolean {
-  return code === "STORAGE_RECOVERED" || code === "UNSTUCK";
+/** Something is well again, or a peer has deleted or restored a group. Writes that this displaces get `MOVED_ASIDE`. */
+function needsNoAction(code: string): boolean {
+  return code === "STORAGE_RECOVERED" || code === "UNSTUCK" || code === "EPOCH_SUPERSEDED";
 }
 
 /** The timers of a hidden page wait for a second or more. A page can have `setImmediate` from a polyfill. */
