@@ -9,6 +9,7 @@ export const NODE_SECRETS = [
   "known-members",
   "levels",
   "lineage",
+  "losses",
   "outbox",
   "outside",
   "pairing",

@@ -32,6 +32,7 @@ import {
   SLOTS,
   TAILS_KEY,
 } from "../store/formats/store-keys.ts";
+import { LossRecord } from "../store/loss-record.ts";
 import { sweepGroup } from "../store/sweep.ts";
 import { nextTurn } from "../waiting.ts";
 
@@ -67,7 +68,7 @@ export async function repairStorage(backend: StorageBackend, options: CheckOptio
     const engine = new StoreEngine(backend, new Inventory(backend.inventory));
     for (const group of groups.keys()) await restoreRecord(engine, encodeGroupId(parseGroupId(group)));
     await markDoubtful(backend, options.signal);
-    await backend.toldOfRot();
+    if (await recordLosses(backend, before)) await backend.toldOfRot();
   } finally {
     unclaim(backend);
   }
@@ -76,6 +77,14 @@ export async function repairStorage(backend: StorageBackend, options: CheckOptio
   await backend.foundLosses();
   const lost = degraded.filter((group) => !known.has(group));
   return { before: reportOf(before), after: await checkStorage(backend, options), degraded, lost };
+}
+
+/** A repair brings no writes back, so the node must go on reporting them. */
+async function recordLosses(backend: StorageBackend, { findings }: CheckReport): Promise<boolean> {
+  const record = new LossRecord(backend);
+  await record.open();
+  const files = findings.filter(({ kind }) => kind === "engine");
+  return await record.add(files.map(({ place, reason }) => ({ id: undefined, reason: `${place}: ${reason}` })));
 }
 
 /** Has the inventory name all groups, where it may not. */

@@ -43,6 +43,7 @@ import { LogEnds } from "./journals/log-ends.ts";
 import { nextTurn } from "../waiting.ts";
 import { sweepGroup } from "./sweep.ts";
 import type { Inventory } from "./inventory.ts";
+import type { LossRecord } from "./loss-record.ts";
 import type { Refusal } from "./commit-batches.ts";
 
 const DAMAGE_KEPT_MAX = 1000;
@@ -64,6 +65,8 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   };
   #damage: Damage[] = [];
   #isReclaiming = false;
+  /** A client keeps none. */
+  declare protected losses?: LossRecord;
   readonly #hasOwnListener: boolean;
   /** Undefined where nobody listens, who would be told of it the next time. */
   #damageListener: ((damage: Damage) => void) | undefined;
@@ -131,7 +134,8 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     await this.engine.inventory?.open();
     this.#damage = [];
     this.#isReclaiming = false;
-    await tellRotten(this.backend, this.onDamage, this.#damageListener !== undefined);
+    await this.losses?.open();
+    await tellRotten(this.backend, this.onDamage, this.#damageListener !== undefined, this.losses);
     // Deletions that a crash kept from being swept.
     for await (const page of this.backend.scan({ prefix: SWEEP_SPACE, values: false })) {
       for (const { key } of page) {
@@ -417,6 +421,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     this.states.delete(key);
     if (reading === undefined) return undefined;
     if (reading.repairs.length > 0) {
+      if (reading.record === undefined) await this.losses?.add(reading.damage);
       // It may have gone back to an older record, behind which the journal goes on.
       this.engine.tails.doubt();
       this.reads.writes(key);

@@ -1,4 +1,5 @@
 import type { RottenFile, StorageBackend } from "../backend.ts";
+import type { LossRecord } from "./loss-record.ts";
 import type { Damage } from "./storage-types.ts";
 
 /** What was found in words; undefined for what somebody was told of before. */
@@ -20,13 +21,15 @@ export async function tellRotten(
   backend: StorageBackend,
   onDamage: (damage: Damage) => void,
   isHeard: boolean,
+  losses: LossRecord | undefined,
 ): Promise<void> {
   const tell = (reason: string): void => onDamage({ id: undefined, record: "engine", action: "quarantined", reason });
   const reasons = backend.rottenFiles.flatMap((file) => {
     const reason = reasonOf(file);
     return reason === undefined ? [] : [`${file.place}: ${reason}`];
   });
-  for (const reason of reasons) tell(reason);
-  if (isHeard && reasons.length > 0) await backend.toldOfRot();
-  if (hasLosses(backend)) tell(`${backend.name}: ${UNSOUGHT}: repair it`);
+  const all = hasLosses(backend) ? [...reasons, `${backend.name}: ${UNSOUGHT}: repair it`] : reasons;
+  for (const reason of all) tell(reason);
+  const isRecorded = await losses?.add(all.map((reason) => ({ id: undefined, reason })));
+  if (isHeard && reasons.length > 0 && isRecorded !== false) await backend.toldOfRot();
 }

@@ -1,5 +1,6 @@
 // Divides groups among backends by their domain.
 /// <reference lib="esnext.disposable" preserve="true" />
+import type { LossRecord } from "./loss-record.ts";
 import "../dispose-symbols.ts";
 import { isStorageBackend, type StorageBackend } from "../backend.ts";
 import { checkCommitNames, checkFunctions, checkOptions } from "../check-options.ts";
@@ -192,6 +193,11 @@ export class Domains implements GroupStorage {
 
   foundDamage(): readonly Damage[] {
     return [...this.#routes.values()].flatMap(({ store }) => store.foundDamage?.() ?? []);
+  }
+
+  /** @internal */
+  lossRecords(): readonly LossRecord[] {
+    return [...this.#routes.values()].flatMap(({ store }) => store.lossRecords?.() ?? []);
   }
 
   reportDamageTo(listener: (damage: Damage) => void): void {

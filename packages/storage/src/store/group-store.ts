@@ -26,6 +26,7 @@ import { type Found, settled, tombstone, wholeGroup } from "./load-group.ts";
 import { BaseGroupStore, isQuietSince } from "./base-group-store.ts";
 import { type PackingCommit, writeTogether } from "./commit-batches.ts";
 import { Inventory } from "./inventory.ts";
+import { LossRecord } from "./loss-record.ts";
 import { LostGroups } from "./lost-groups.ts";
 import { type LookupsEnvironment, StoreLookups } from "./store-lookups.ts";
 
@@ -67,6 +68,7 @@ export function withLookups(storage: GroupStorage): GroupStorage {
 
 class GroupStore extends BaseGroupStore implements GroupStorage {
   readonly #lost: LostGroups;
+  protected override losses: LossRecord = new LossRecord(this.backend, () => this.#lost.forget());
   readonly #commits = new CommitQueue<PackingCommit>(
     (commits) => writeTogether(commits, (batch, sync) => this.writeBatch(batch, sync)),
     this.queue,
@@ -77,7 +79,11 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
 
   constructor(backend: StorageBackend, options: GroupStoreOptions) {
     super(backend, options, codecOf(options.compression ?? "auto"), new Inventory(backend.inventory));
-    this.#lost = new LostGroups(this.engine, this.reads, this.onDamage);
+    this.#lost = new LostGroups(this.engine, this.reads, this.onDamage, this.losses);
+  }
+
+  lossRecords(): readonly LossRecord[] {
+    return this.backend.status === "open" ? [this.losses] : [];
   }
 
   // Programs call only this store, so the base store does not check the names of these options.

@@ -3,6 +3,7 @@ import { orDamaged } from "../error.ts";
 import { decodeGroupKey } from "../group-id.ts";
 import type { GroupReads } from "./group-reads.ts";
 import type { Inventory } from "./inventory.ts";
+import type { LossRecord } from "./loss-record.ts";
 import { scanSlots } from "./record-slots.ts";
 import type { Damage } from "./storage-types.ts";
 import type { StoreEngine } from "./store-engine.ts";
@@ -15,11 +16,14 @@ export class LostGroups {
   readonly #engine: StoreEngine;
   readonly #reads: GroupReads;
   readonly #onDamage: (damage: Damage) => void;
+  readonly #losses: LossRecord;
+  #hasFound = false;
   /** Ends the comparison with the inventory. */
   #stopComparing = new AbortController();
   #comparing: Promise<void> | undefined;
 
-  constructor(engine: StoreEngine, reads: GroupReads, onDamage: (damage: Damage) => void) {
+  constructor(engine: StoreEngine, reads: GroupReads, onDamage: (damage: Damage) => void, losses: LossRecord) {
+    this.#losses = losses;
     this.#engine = engine;
     this.#reads = reads;
     this.#onDamage = onDamage;
@@ -41,11 +45,26 @@ export class LostGroups {
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
     if (await inventory.confirm(groups, sum, end)) return;
-    for (const { key } of await inventory.compare(scanSlots(this.#engine.backend, "", signal))) {
-      const id = orDamaged(() => decodeGroupKey(key));
-      const reason = "nothing is left of it but its name in the inventory";
-      this.#onDamage({ id, record: "catalogue", action: "quarantined", reason });
-    }
+    const lost = await inventory.compare(scanSlots(this.#engine.backend, "", signal));
+    const reason = "nothing is left of it but its name in the inventory";
+    const ids = lost.map(({ key }) => orDamaged(() => decodeGroupKey(key)));
+    this.#hasFound = lost.length > 0;
+    await this.#losses.add(ids.map((id) => ({ id, reason: "groups that the inventory names are gone" })));
+    for (const id of ids) this.#onDamage({ id, record: "catalogue", action: "quarantined", reason });
+  }
+
+  /** Takes back the names of the groups that are still gone, or each start would report them again. */
+  async forget(): Promise<void> {
+    const { inventory, backend } = this.#engine;
+    await this.#comparing;
+    if (!this.#hasFound || inventory === undefined) return;
+    await backend.sync();
+    const lost = await inventory.compare(scanSlots(backend, "", this.#stopComparing.signal));
+    await inventory.remove(
+      lost.map(({ key }) => key),
+      backend,
+    );
+    this.#hasFound = false;
   }
 
   async stop(): Promise<void> {

@@ -1,4 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+import type { LossRecord } from "./loss-record.ts";
 import type { Actor, HybridTime, VersionVector } from "@coppice/crdt";
 import type { GroupId } from "../group-id.ts";
 
@@ -234,6 +235,8 @@ export interface GroupStorage extends AsyncDisposable {
   durability(id: GroupId): { readonly durable: boolean; readonly sync: boolean; readonly buffered?: boolean };
   /** The damage that was found since it was opened, up to 1 000 entries for each backend. */
   foundDamage?(): readonly Damage[];
+  /** @internal One for each open backend. */
+  lossRecords?(): readonly LossRecord[];
   /** Sets a listener that stands in for a missing option `onDamage`. A node calls this before `open`. */
   reportDamageTo?(listener: (damage: Damage) => void): void;
   /** Opens the backends, takes their writer locks (`LOCKED` when another process holds one). */
