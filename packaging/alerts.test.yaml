@@ -19,8 +19,8 @@ tests:
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
   - interval: 1m
     input_series:
-      - { series: 'coppice_storage_refuses_writes{instance="bad"}', values: 0x9 1x60 }
-      - { series: 'coppice_storage_refuses_writes{instance="good"}', values: 0x59 1 0x9 }
+      - { series: 'coppice_condition{condition="cannot-store", instance="bad"}', values: 0x9 1x60 }
+      - { series: 'coppice_condition{condition="cannot-store", instance="good"}', values: 0x59 1 0x9 }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="CoppiceStorageRefusesWrites", alertstate="firing"})
         eval_time: 1h
@@ -37,8 +37,8 @@ tests:
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
   - interval: 1m
     input_series:
-      - { series: 'coppice_degraded_groups{instance="bad"}', values: 0x9 2x60 }
-      - { series: 'coppice_degraded_groups{instance="good"}', values: 0x55 2x5 0x9 }
+      - { series: 'coppice_condition{condition="damaged", instance="bad"}', values: 0x9 1x60 }
+      - { series: 'coppice_condition{condition="damaged", instance="good"}', values: 0x55 1x5 0x9 }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="CoppiceDataDamaged", alertstate="firing"})
         eval_time: 1h
@@ -53,24 +53,24 @@ tests:
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
   - interval: 1m
     input_series:
-      - { series: 'coppice_members_missing{instance="bad"}', values: 0x9 1x60 }
-      - { series: 'coppice_members_missing{instance="good"}', values: 0x57 1x3 0x9 }
+      - { series: 'coppice_condition{condition="members-missing", instance="bad"}', values: 0x9 1x60 }
+      - { series: 'coppice_condition{condition="members-missing", instance="good"}', values: 0x57 1x3 0x9 }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="CoppiceMembersMissing", alertstate="firing"})
         eval_time: 1h
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
   - interval: 1m
     input_series:
-      - { series: 'coppice_caught_up{instance="bad"}', values: 0x70 }
-      - { series: 'coppice_caught_up{instance="good"}', values: 1x50 0x20 }
+      - { series: 'coppice_condition{condition="copying", instance="bad"}', values: 1x70 }
+      - { series: 'coppice_condition{condition="copying", instance="good"}', values: 0x50 1x20 }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="CoppiceNotCaughtUp", alertstate="firing"})
         eval_time: 1h
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
   - interval: 1m
     input_series:
-      - { series: 'coppice_stuck_groups{instance="bad"}', values: 0x9 5000x60 }
-      - { series: 'coppice_stuck_groups{instance="good"}', values: 0x55 5000x5 0x9 }
+      - { series: 'coppice_condition{condition="stuck", instance="bad"}', values: 0x9 1x60 }
+      - { series: 'coppice_condition{condition="stuck", instance="good"}', values: 0x55 1x5 0x9 }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="CoppiceGroupsStuck", alertstate="firing"})
         eval_time: 1h
@@ -87,8 +87,8 @@ tests:
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
   - interval: 1m
     input_series:
-      - { series: 'coppice_clock_refuses_writes{instance="bad"}', values: 0x9 1x60 }
-      - { series: 'coppice_clock_refuses_writes{instance="good"}', values: 0x70 }
+      - { series: 'coppice_condition{condition="clock-wrong", instance="bad"}', values: 0x9 1x60 }
+      - { series: 'coppice_condition{condition="clock-wrong", instance="good"}', values: 0x70 }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="CoppiceClockRefusesWrites", alertstate="firing"})
         eval_time: 1h
@@ -154,3 +154,11 @@ tests:
       - expr: count by (feed) (ALERTS{alertname="CoppiceFeedBehind", alertstate="firing"})
         eval_time: 1h
         exp_samples: [{ labels: '{feed="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'coppice_condition{condition="removed", instance="bad"}', values: 0x9 1x60 }
+      - { series: 'coppice_condition{condition="removed", instance="good"}', values: 0x57 1x3 0x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="CoppiceRemoved", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]

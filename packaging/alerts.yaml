@@ -17,7 +17,7 @@ groups:
           summary: "{{ $labels.instance }} keeps restarting"
           runbook: docs/operations/runbook.md#a-node-is-down
       - alert: CoppiceStorageRefusesWrites
-        expr: coppice_storage_refuses_writes == 1
+        expr: coppice_condition{condition="cannot-store"} == 1 unless ignoring (condition) coppice_fleet_stalled == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -31,34 +31,45 @@ groups:
           summary: "{{ $labels.instance }} has long journals, and has taken no snapshot for an hour"
           runbook: docs/operations/runbook.md#journals-grow
       - alert: CoppiceDataDamaged
-        expr: coppice_degraded_groups > 0 or ignoring (phase) coppice_groups{phase="failed"} > 0
+        expr: coppice_condition{condition="damaged"} == 1
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has damaged groups that no peer has repaired"
+          summary: "{{ $labels.instance }} has damaged or lost data that no peer has repaired"
           runbook: docs/operations/runbook.md#stored-data-is-damaged
       - alert: CoppiceDamageFound
-        expr: sum without (code) (increase(coppice_notices_total{code=~"STORAGE_DAMAGED|JOURNAL_DAMAGED"}[1h])) > 0
+        # `increase` misses what a start has found before the first scrape.
+        expr: >-
+          sum without (code) (increase(coppice_notices_total{code=~"STORAGE_DAMAGED|JOURNAL_DAMAGED"}[1h])) > 0
+          or sum without (code) (coppice_notices_total{code=~"STORAGE_DAMAGED|JOURNAL_DAMAGED"}) > 0
+          and time() - process_start_time_seconds < 3600
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has found damage in its storage"
           runbook: docs/operations/runbook.md#stored-data-is-damaged
       - alert: CoppiceMembersMissing
-        expr: coppice_members_missing > 0
+        expr: coppice_condition{condition="members-missing"} == 1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} does not reach all members"
           runbook: docs/operations/runbook.md#a-member-is-missing
+      - alert: CoppiceRemoved
+        expr: coppice_condition{condition="removed"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} was removed from its cluster, and still runs"
+          runbook: docs/operations/runbook.md#a-member-is-missing
       - alert: CoppiceNotCaughtUp
-        expr: coppice_caught_up == 0
+        expr: coppice_condition{condition="copying"} == 1
         for: 30m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has not caught up with its peers"
           runbook: docs/operations/runbook.md#nodes-differ
       - alert: CoppiceGroupsStuck
-        expr: coppice_stuck_groups > 0
+        expr: coppice_condition{condition="stuck"} == 1
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -72,7 +83,7 @@ groups:
           summary: "{{ $labels.instance }} has a clock that differs from all its peers"
           runbook: docs/operations/runbook.md#a-clock-is-wrong
       - alert: CoppiceClockRefusesWrites
-        expr: coppice_clock_refuses_writes == 1
+        expr: coppice_condition{condition="clock-wrong"} == 1
         for: 1m
         labels: { severity: critical }
         annotations:

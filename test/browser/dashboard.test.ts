@@ -72,6 +72,10 @@ describe.skipIf(executable === undefined)(name, () => {
     await page.keyboard.press("Enter");
     await page.waitForSelector(".groups tbody tr");
     await expect.poll(() => page.locator("#state").textContent()).toBe("Healthy");
+    const absent = "12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA";
+    await coppice(["members", "add", absent, "--name", "oslo", "--data", daemon.data]);
+    await page.waitForSelector('[aria-labelledby="conditions"]:has-text("1 member missing: oslo")');
+    expect(await page.locator("#state").textContent()).toBe("Members missing");
     await expect.poll(() => page.locator(".groups .summary").textContent()).toBe("1–25 of 31");
     await page.getByRole("button", { name: "Next" }).click();
     await expect.poll(() => page.locator(".groups .summary").textContent()).toBe("26–31 of 31");

@@ -85,6 +85,7 @@ const THROWING: Calls = {
   "WaitOptions holders": (odd) => node.holders("views", odd),
   "WaitOptions atLeast": (odd) => views.atLeast(views.sessionToken(), odd),
   "CollectOptions collect": (odd) => node.collect("views", odd),
+  "SignalOptions acknowledgeLoss": (odd) => node.acknowledgeLoss(odd),
   "CaughtUpOptions caughtUp": (odd) => node.caughtUp(odd),
   "DeliverOptions deliver": (odd) => node.deliver(odd),
   "LeaveOptions leave": (odd) => node.leave(odd),

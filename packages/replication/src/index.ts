@@ -90,4 +90,5 @@ export type { Feed, FeedChange, FeedStatus, FeedSweep, FeedUser, FeedVersion } f
 export type { DeliverOptions } from "./member/deliver.ts";
 export type { LeaveOptions, LeaveReport } from "./member/leave.ts";
 export type { CaughtUpOptions, CaughtUpProgress } from "./member/caught-up.ts";
+export type { Condition, ConditionKind } from "./member/condition.ts";
 export type { MemberPhase } from "./core/membership/membership.ts";

@@ -1,3 +1,4 @@
+import { stateOf } from "./conditions.js";
 import { h, setText } from "./dom.js";
 import { ends, plain, span } from "./format.js";
 import { groupPage } from "./group.js";
@@ -77,12 +78,10 @@ function listen() {
   });
 }
 
-function showNode({ peerId, storage, isClockAhead, members, version, startedAt, now }) {
+function showNode({ peerId, storage, conditions = [], version, startedAt, now }) {
   const uptime = span((new Date(now) - new Date(startedAt)) / 1000);
   node.replaceChildren(h("code", { title: peerId }, ends(peerId, 10, 6)), ` · ${version} · up ${uptime}`);
-  if (storage === "failed") setState("bad", "Storage fails");
-  else if (isClockAhead) setState("bad", "Clock is wrong");
-  else if (members.some((member) => member.state === "missing")) setState("warn", "Members missing");
+  if (conditions.length > 0) setState(...stateOf(conditions[0]));
   else if (storage === "late") setState("warn", "Storage is slow");
   else setState("good", "Healthy");
   signOutButton.hidden = false;

@@ -1,3 +1,4 @@
+import { conditionList } from "./conditions.js";
 import { h, setText, svg } from "./dom.js";
 import { feedList } from "./feeds.js";
 import { ago, bytes, count, ends, rate } from "./format.js";
@@ -9,8 +10,7 @@ export function overviewPage(app) {
   const tiles = new Tiles();
   const peers = h("div", {});
   const notices = h("div", {});
-  const members = h("section", { class: "card", "aria-labelledby": "members", hidden: "" });
-  const feeds = h("section", { class: "card", "aria-labelledby": "feeds", hidden: "" });
+  const [conditions, members, feeds] = ["conditions", "members", "feeds"].map(hiddenCard);
   const [users, refusals] = [h("div", {}), h("div", {})];
   const allRefusals = h("a", { href: "#/refusals" });
   const access = h(
@@ -37,6 +37,7 @@ export function overviewPage(app) {
     { class: "page" },
     h("h1", { class: "visually-hidden" }, "Overview"),
     fleet,
+    conditions,
     tiles.element,
     members,
     feeds,
@@ -53,6 +54,8 @@ export function overviewPage(app) {
     element,
     update(overview) {
       tiles.update(overview);
+      conditions.hidden = !overview.conditions?.length;
+      conditions.replaceChildren(...conditionList(overview.conditions ?? []));
       fleet.hidden = overview.fleet === undefined;
       peersCard.hidden = isAlone(overview);
       if (!fleet.hidden) setText(fleet, fleetNote(overview));
@@ -71,6 +74,10 @@ export function overviewPage(app) {
     },
     close: () => groups.close(),
   };
+}
+
+function hiddenCard(heading) {
+  return h("section", { class: "card", "aria-labelledby": heading, hidden: "" });
 }
 
 function fleetNote({ fleet, peerId }) {

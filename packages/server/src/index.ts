@@ -212,6 +212,8 @@ export {
   type LeaveReport,
   type CaughtUpOptions,
   type CaughtUpProgress,
+  type Condition,
+  type ConditionKind,
   type MemberPhase,
   type Presence,
   type PresenceOptions,

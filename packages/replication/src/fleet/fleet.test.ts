@@ -137,7 +137,7 @@ describe("servers of a fleet", () => {
     const write = counter.mutate((count) => count.increment(1)).then(() => (isAcknowledged = true));
     await expect.poll(() => lab.codes(), SOON).toContain("STORAGE_FAILED");
     await expect(a.find("other")).rejects.toMatchObject({ code: "STORAGE_FAILED" });
-    await expect(new NodeInternals(a).checkStorage()).rejects.toThrow("connection refused");
+    await expect(new NodeInternals(a).health.checkStorage()).rejects.toThrow("connection refused");
     expect(() => counter.mutate((count) => count.increment(1))).toThrow("connection refused");
     expect(isAcknowledged).toBe(false);
     isAway = false;

@@ -55,7 +55,7 @@ test("an unreadable group fails alone, for programs and clients, and returns aft
   const [bad, good] = [await ann.open(["bad"], gCounter), await ann.open(["one"], gCounter)];
   void bad.mutate((count) => count.increment(10));
   await good.mutate((count) => count.increment(10), CONFIRMED);
-  await new NodeInternals(a).checkStorage();
+  await new NodeInternals(a).health.checkStorage();
   fails.read = () => false;
   await recovery(a);
   await expect.poll(async () => [bad.value(), ...(await values(a))], SOON).toEqual([11, 11, 11, 1, 1]);
@@ -207,12 +207,12 @@ test("a server whose commit hangs is not ready, and lets its clients go", { tags
   void lab.stall();
   const write = add(ofAnn, "lamp", 1);
   await interrupted;
-  await expect(new NodeInternals(a).checkStorage()).rejects.toThrow("no commit has succeeded");
+  await expect(new NodeInternals(a).health.checkStorage()).rejects.toThrow("no commit has succeeded");
   expect(() => ofA.mutate((each) => each.at("lamp").increment(1))).toThrow("no commit has succeeded");
   await expect.poll(() => ann.login, SOON).not.toBe("accepted");
   lab.resume();
   expect(await write).toBe("counts");
-  await new NodeInternals(a).checkStorage();
+  await new NodeInternals(a).health.checkStorage();
   await lab.expectAll([ofA, ofAnn, await openStock(b)], { lamp: 1 });
 });
 

@@ -24,6 +24,7 @@ import type { Fleet } from "./fleet.ts";
 import { type LeaveContext, type LeaveReport, leave } from "./leave.ts";
 import { MemberRole } from "./member-role.ts";
 import { type NodeExportOptions, exportNode } from "./node-export.ts";
+import type { NodeHealth } from "./node-health.ts";
 import type { NodeServices } from "./node-services.ts";
 import { MANY_ACTORS } from "../core/sync/actor-warnings.ts";
 import { type Node, servicesOf } from "./node.ts";
@@ -34,13 +35,6 @@ import { UserWrites } from "./user-writes.ts";
 
 /** Groups looked at in one turn of the event loop. */
 const SLICE_GROUPS = 2000;
-
-/** A group whose last load failed, or that lacks data after damage. */
-interface GroupFault {
-  readonly id: GroupId;
-  readonly kind: "unreadable" | "unread" | "incomplete";
-  readonly failure: unknown;
-}
 
 /** The constructor throws `CLOSED` for a node that is closed, and `TypeError` for one of `createClient`. */
 export class NodeInternals {
@@ -79,9 +73,8 @@ export class NodeInternals {
     return this.#driver.options.types;
   }
 
-  /** Whether own writes are refused with `CLOCK_SKEW`. */
-  get isClockAhead(): boolean {
-    return this.#services.members.clock.isWrong;
+  get health(): NodeHealth {
+    return this.#services.health;
   }
 
   /** Deleted ones included. */
@@ -100,19 +93,6 @@ export class NodeInternals {
   links(): Pick<PeerStatus, "id" | "addresses" | "clockOffsetMs">[] {
     const peers = [...this.#driver.core.peers.values()];
     return peers.map(({ id, link, clockAheadMs }) => ({ id, addresses: link.addresses, clockOffsetMs: clockAheadMs }));
-  }
-
-  /**
-   * Rejects unless the storage takes writes. Unlike `Node.sync` it does not wait for the snapshots that are due: a busy node
-   * has thousands, and new writes go ahead of them.
-   */
-  async checkStorage(): Promise<void> {
-    const { core, storage } = this.#driver;
-    this.#driver.checkOpen();
-    // This tries once more.
-    if (core.pipeline.failure !== undefined) await this.#driver.settled();
-    await storage.sync();
-    core.pipeline.check();
   }
 
   /**
@@ -194,20 +174,6 @@ export class NodeInternals {
   /** As `exportGroups` of the node's storage, with the writes that are only in memory. */
   export(storage: ExportSource, options: NodeExportOptions): AsyncGenerator<Uint8Array> {
     return exportNode(this.#services, storage, options);
-  }
-
-  /** The faults that are known so far. Loads no group. */
-  async groupFaults(): Promise<GroupFault[]> {
-    const faults: GroupFault[] = [];
-    let count = 0;
-    for (const group of this.#driver.core.groups.views()) {
-      const { failure } = group;
-      if (group.phase === "failed") faults.push({ id: group.id, kind: "unreadable", failure });
-      else if (failure !== undefined) faults.push({ id: group.id, kind: "unread", failure });
-      else if (group.isDegraded) faults.push({ id: group.id, kind: "incomplete", failure });
-      if (++count % SLICE_GROUPS === 0) await nextTurn();
-    }
-    return faults;
   }
 
   /** The groups that approach the limit of actors of the releases, and how many linked nodes have that limit. Loads none. */

@@ -4,6 +4,8 @@ import type { Peer } from "../core/peers/peer.ts";
 import type { Driver } from "../node/driver.ts";
 import type { Metric, MetricSample, MetricsRegistry } from "../metrics.ts";
 import { clientsOf } from "../serving/protocol.ts";
+import { CONDITION_KINDS, type Condition, type ConditionKind } from "./condition.ts";
+import type { NodeHealth } from "./node-health.ts";
 
 /** For how long a walk over all groups serves: one scrape reads many figures. */
 const WALK_MS = 100;
@@ -27,6 +29,7 @@ interface Source {
   readonly traffic: Traffic;
   /** All groups, as of at most a moment ago. */
   groups(): Walk;
+  conditions(): readonly Condition[];
 }
 
 /** Sums over all groups. */
@@ -41,8 +44,6 @@ interface Walk {
   readonly snapshotBytes: number;
   /** Of the newest snapshot, in Unix milliseconds. */
   readonly snapshotAt: number;
-  readonly degraded: number;
-  readonly stuck: number;
 }
 
 const COUNTERS: readonly [Metric, Read][] = [
@@ -71,8 +72,10 @@ const COUNTERS: readonly [Metric, Read][] = [
   ],
   [
     metric("coppice_notices_total", "Notices, by code", "code"),
-    ({ driver: { noticed } }) =>
-      [...new Set([...NOTICE_CODES, ...noticed.keys()])].map((code) => sample(noticed.get(code) ?? 0, { code })),
+    ({ driver }) =>
+      [...new Set([...NOTICE_CODES, ...driver.noticed.keys()])].map((code) =>
+        sample(noticeCount(driver, code), { code }),
+      ),
   ],
   [
     metric("coppice_collected_rows_total", "Rows of deleted counters that were collected automatically"),
@@ -128,11 +131,18 @@ const GAUGES: readonly [Metric, Read][] = [
     ({ groups }) => one(groups().snapshotAt / 1000),
   ],
   [
-    metric("coppice_storage_refuses_writes", "1 from a failed commit until one succeeds"),
-    ({ driver }) => one(driver.core.pipeline.failure === undefined ? 0 : 1),
+    metric("coppice_condition", "1 while the node has a condition", "condition"),
+    (source) => CONDITION_KINDS.map((condition) => sample(has(source, condition), { condition })),
   ],
-  [metric("coppice_degraded_groups", "Groups with damage"), ({ groups }) => one(groups().degraded)],
-  [metric("coppice_stuck_groups", "Groups that make no progress"), ({ groups }) => one(groups().stuck)],
+  [
+    metric("coppice_storage_refuses_writes", "1 while the node cannot store"),
+    (source) => one(has(source, "cannot-store")),
+  ],
+  [
+    metric("coppice_degraded_groups", "Groups with damage"),
+    groupsWith(({ damage }) => damage === "incomplete" || damage === "unreadable"),
+  ],
+  [metric("coppice_stuck_groups", "Groups that make no progress"), groupsWith(({ kind }) => kind === "stuck")],
   [metric("coppice_clients", "Linked clients"), ({ driver }) => one(clientsOf(driver.core)?.linked.size ?? 0)],
   [metric("coppice_peers", "Linked peers"), ({ driver }) => one(driver.core.peers.size)],
   [metric("coppice_peer_queue_bytes", "Bytes that wait for a peer", "peer"), perPeer(({ queueBytes }) => queueBytes)],
@@ -156,6 +166,7 @@ export interface Recorder {
 /** Registers every figure of a node; returns what the histograms are to be told. */
 export function exportMetrics(
   driver: Driver,
+  health: NodeHealth,
   loads: () => number,
   traffic: Traffic,
   registry: MetricsRegistry,
@@ -169,7 +180,13 @@ export function exportMetrics(
     }
     return walk;
   };
-  const source = { driver, loads, traffic, groups };
+  let listed: readonly Condition[] | undefined;
+  // The gauges that are read together share one list.
+  const conditions = (): readonly Condition[] => {
+    if (listed === undefined) queueMicrotask(() => (listed = undefined));
+    return (listed ??= health.conditions());
+  };
+  const source = { driver, loads, traffic, groups, conditions };
   const distribution = (name: string, help: string, buckets: readonly number[]): ((value: number) => void) => {
     const tell = registry.histogram({ ...metric(name, help), buckets });
     return (value) => {
@@ -200,10 +217,8 @@ function walkOver(driver: Driver): Walk {
     journalBytes: 0,
     snapshotBytes: 0,
     snapshotAt: 0,
-    degraded: 0,
-    stuck: 0,
   };
-  const { groups, watch } = driver.core;
+  const { groups } = driver.core;
   for (const group of groups.views()) {
     phases.set(group.phase, (phases.get(group.phase) ?? 0) + 1);
     sums.events += group.vector.total();
@@ -215,10 +230,27 @@ function walkOver(driver: Driver): Walk {
       sums.journalBytes += group.journalBytes;
     sums.snapshotBytes += group.snapshotBytes;
     if (group.snapshotBytes > 0) sums.snapshotAt = Math.max(sums.snapshotAt, group.snapshotAt);
-    if (group.isDegraded) sums.degraded++;
-    if (watch.lag(group).isStuck) sums.stuck++;
   }
   return { phases, ...sums };
+}
+
+/** A storage with its own `onDamage`, such as a daemon's, reports past the node. */
+function noticeCount({ noticed, storage }: Driver, code: string): number {
+  const found = code === "STORAGE_DAMAGED" ? storage.foundDamage?.().length : 0;
+  return Math.max(noticed.get(code) ?? 0, found ?? 0);
+}
+
+function has({ conditions }: Source, wanted: ConditionKind): number {
+  return Number(conditions().some(({ kind }) => kind === wanted));
+}
+
+function groupsWith(isWanted: (condition: Condition) => boolean): Read {
+  return ({ conditions }) =>
+    one(
+      conditions()
+        .filter(isWanted)
+        .reduce((sum, { count = 0 }) => sum + count, 0),
+    );
 }
 
 function metric(name: string, help: string, ...labels: readonly string[]): Metric {

@@ -24,6 +24,7 @@ import type { AbsentGroups } from "./absent-groups.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MetricsRegistry } from "../metrics.ts";
 import { createGuard } from "./node-guard.ts";
+import { NodeHealth } from "./node-health.ts";
 import { type Recorder, type Traffic, exportMetrics } from "./node-metrics.ts";
 import type { UserRate } from "../serving/user-rates.ts";
 import type { Receipts } from "./receipts.ts";
@@ -40,6 +41,7 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare readonly members: MemberProtocol;
   declare readonly checksums: ContentChecksums;
   declare readonly access: AccessControl;
+  declare readonly health: NodeHealth;
   /** Of a member with a storage of its own. */
   stored: StoredMembers | undefined;
   absent: AbsentGroups | undefined;
@@ -73,6 +75,7 @@ export class NodeServices<OwnRole extends Role = Role> {
     const { options } = driver;
     this.members = members as MemberProtocol;
     this.checksums = new ContentChecksums(driver, storage);
+    this.health = new NodeHealth(this);
     this.guard = createGuard(driver);
     // A fleet checks a deletion against all that the group holds.
     this.members.isProtected = (group) => this.fleet === undefined && this.guard.protects(group);
@@ -120,7 +123,7 @@ export class NodeServices<OwnRole extends Role = Role> {
 
   /** Tells every figure of this node to a registry, from now on. */
   exportMetrics(registry: MetricsRegistry): void {
-    this.#recorders.push(exportMetrics(this.#driver, () => this.#loads, this.traffic, registry));
+    this.#recorders.push(exportMetrics(this.#driver, this.health, () => this.#loads, this.traffic, registry));
   }
 
   /** Activates the resting groups of a page of a scan; returns their keys. */

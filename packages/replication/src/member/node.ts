@@ -1,6 +1,6 @@
 // What the node of `createNode` has for members, servers and operators.
 import { type GroupId, decodeGroupKey, encodeGroupId } from "@coppice/storage";
-import { checkAborted } from "@coppice/storage/basics";
+import { abortable, checkAborted } from "@coppice/storage/basics";
 import type { RecheckOptions } from "../access/access-options.ts";
 import type { NewShare, Share, ShareOptions, Shares } from "../access/shares.ts";
 import { countGroups } from "../core/directory/directory-queries.ts";
@@ -26,6 +26,7 @@ import type { PeerId } from "../transport.ts";
 import { type WaitOptions, checkWait } from "../waiting.ts";
 import { type CaughtUpOptions, caughtUp } from "./caught-up.ts";
 import { type ClientStatus, clientStatus } from "./client-status.ts";
+import type { Condition } from "./condition.ts";
 import { type DeliverOptions, deliver } from "./deliver.ts";
 import { type LeaveOptions, type LeaveReport, leave, mayHoldOwnWrites } from "./leave.ts";
 import type { MetricsRegistry } from "../metrics.ts";
@@ -62,6 +63,28 @@ export class Node extends BaseNode {
   /** The member's phase (*preview*). Undefined on a client, a tab and a server of a fleet. */
   get phase(): MemberPhase | undefined {
     return this.#services.stored && this.#services.members.membership.phase;
+  }
+
+  /**
+   * Returns what is known to be wrong with this node, the most urgent first (*preview*). The list is empty for a healthy node.
+   * Readiness, metrics, commands and the dashboard show the same list. It reads no storage. Throws `CLOSED`.
+   */
+  conditions(): readonly Condition[] {
+    this.#driver.checkOpen();
+    return this.#services.health.conditions();
+  }
+
+  /**
+   * Accepts the losses that were found so far, so that {@link conditions} omits the damage `lost` and `incomplete` (*preview*).
+   * Peers still supply what they have. Rejects with the storage's error, `CLOSED`, the signal's reason, or `INVALID_OPTIONS` in a fleet.
+   */
+  async acknowledgeLoss(options: SignalOptions = {}): Promise<void> {
+    this.#driver.checkOpen();
+    const signal = checkSignal("acknowledgeLoss", options);
+    checkAborted(signal);
+    if (this.#services.fleet !== undefined)
+      throw invalid("a fleet cannot acknowledge a loss: restore or delete the damaged groups");
+    await abortable(this.#services.health.losses.acknowledge(signal), signal);
   }
 
   /**

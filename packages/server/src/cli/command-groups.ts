@@ -1,7 +1,7 @@
 import { type Command, Help } from "commander";
 
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
-  "Run:": ["start", "relay", "config"],
+  "Run:": ["start", "ready", "relay", "config"],
   "Read and write:": ["groups", "get", "watch", "add", "set", "remove", "do", "delete", "types"],
   "Operate:": ["status", "doctor", "dashboard", "domains", "drain", "leave", "snapshot", "recover", "collect", "bench"],
   "Cluster and access:": ["members", "invite", "peers", "connect", "disconnect", "verify", "token", "network-key"],

@@ -86,6 +86,8 @@ export interface StoredReport {
   readonly degraded: readonly string[];
   /** Damaged files and records that no start has reported yet, if there are any. */
   readonly damage?: readonly string[];
+  /** Why writes may be lost, until peers were compared or the loss was acknowledged. */
+  readonly losses?: readonly string[];
   readonly domains: readonly { readonly name: string; readonly groups: number }[];
 }
 
@@ -110,6 +112,7 @@ export async function listDirectory(data: string): Promise<StoredReport> {
       }
     }
     const damage = storage.foundDamage().map(damageText);
+    const losses = storage.lossRecords().flatMap((record) => record.losses.reasons);
     const byName = [...domains].toSorted(([left], [right]) => (left < right ? -1 : 1));
     return {
       groups,
@@ -118,6 +121,7 @@ export async function listDirectory(data: string): Promise<StoredReport> {
       snapshotBytes,
       degraded,
       ...(damage.length > 0 && { damage }),
+      ...(losses.length > 0 && { losses }),
       domains: byName.map(([name, count]) => ({ name, groups: count })),
     };
   } finally {

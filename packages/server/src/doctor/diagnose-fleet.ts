@@ -1,12 +1,16 @@
 // Judges what one server of a fleet knows, and says what to do. No I/O.
 import { type Facts, certificate } from "./diagnose.ts";
-import { type Finding, type Result, SEVERITIES, error, ok, warning } from "./finding.ts";
-import { type Remedies, groupFaults } from "./group-faults.ts";
+import { type Finding, type Result, SEVERITIES, ok, warning } from "./finding.ts";
+import { REMEDIES, type Remedies, resultsOf } from "./conditions.ts";
 
 /** Every request waits for the database at least once. */
 const SLOW_MS = 1000;
 const CHECK = 'Run "coppice check --fleet".';
-const GROUP_REMEDIES: Remedies = {
+const FLEET_REMEDIES: Remedies = {
+  ...REMEDIES,
+  "cannot-store":
+    "Check PostgreSQL and the network. The server continues by itself, and acknowledges nothing until then.",
+  stuck: CHECK,
   unreadable: CHECK,
   unread: "Check PostgreSQL and the network. The next request for a group reads it again.",
   incomplete: CHECK,
@@ -14,7 +18,7 @@ const GROUP_REMEDIES: Remedies = {
 
 export interface FleetFacts extends Pick<
   Facts,
-  "now" | "faultyGroups" | "storageFailure" | "certificateEnd" | "isHttpRemote" | "isDraining" | "notices"
+  "now" | "conditions" | "certificateEnd" | "isHttpRemote" | "isDraining" | "notices"
 > {
   /** Its address without a password. */
   readonly database: string;
@@ -30,7 +34,8 @@ export function diagnoseFleet(facts: FleetFacts): Finding[] {
     { area: "members", ...servers(facts) },
     { area: "backups", ...ok("not checked: a fleet relies on the backups of its database") },
   ];
-  for (const fault of groupFaults(facts.faultyGroups, GROUP_REMEDIES)) findings.push({ area: "database", ...fault });
+  for (const fault of resultsOf(facts.conditions, ["damaged", "stuck"], FLEET_REMEDIES))
+    findings.push({ area: "database", ...fault });
   if (damage !== undefined) {
     findings.push({
       area: "database",
@@ -40,12 +45,9 @@ export function diagnoseFleet(facts: FleetFacts): Finding[] {
   return findings.toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
 }
 
-function database({ database: name, storageFailure, responseMs }: FleetFacts): Result {
-  if (storageFailure !== undefined) {
-    const remedy =
-      "Check PostgreSQL and the network. The server continues by itself, and acknowledges nothing until then.";
-    return error(`${name} does not take writes: ${storageFailure}`, remedy);
-  }
+function database({ database: name, conditions, responseMs }: FleetFacts): Result {
+  const [failure] = resultsOf(conditions, ["cannot-store"], FLEET_REMEDIES);
+  if (failure !== undefined) return { ...failure, message: `${name} does not take writes: ${failure.message}` };
   const message = `${name} responded in ${Math.round(responseMs)} ms`;
   return responseMs > SLOW_MS ? warning(message, "Check the load of PostgreSQL and of this server.") : ok(message);
 }

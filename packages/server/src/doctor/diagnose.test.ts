@@ -30,9 +30,7 @@ const BACKUPS = { location: "/b", isOverdue: false, failure: null, newest };
 const WELL: Facts = {
   now: NOW,
   disks: [ok("room")],
-  storageFailure: undefined,
-  faultyGroups: [],
-  isClockAhead: false,
+  conditions: [],
   future: { count: 0, groups: [], until: 0 },
   addresses: ["/ip4/192.0.2.1/tcp/1"],
   configured: [],
@@ -40,12 +38,12 @@ const WELL: Facts = {
   certificateEnd: undefined,
   isHttpRemote: false,
   isDraining: false,
-  catchingUp: undefined,
   notices: [],
   members: members({}, {}),
   rosterProblems: [],
   backups: BACKUPS,
 };
+const MISSING = { kind: "members-missing", message: "", blocksReadiness: false, peers: ["P1"] } as const;
 const BEHIND = { clockOffsetMs: -3 * HOUR };
 const REFUSED = { at: NOW, code: "DIAL_FAILED", message: "refused by /dns4/b/tcp/1", peer: undefined };
 
@@ -61,7 +59,7 @@ test("a node that is well has one line for each area", () => {
 test.each<[RegExp, Partial<Facts>]>([
   [
     /^error clock: this node's clock is 3 h ahead of those of all.*refuses/,
-    { members: members(BEHIND, BEHIND), isClockAhead: true },
+    { members: members(BEHIND, BEHIND), conditions: [{ kind: "clock-wrong", message: "", blocksReadiness: true }] },
   ],
   [/^warning clock: the clock of n2 is 3 h behind/, { members: members({}, BEHIND) }],
   [/^warning clock.*both machines/, { members: members(BEHIND) }],
@@ -79,7 +77,7 @@ test.each<[RegExp, Partial<Facts>]>([
   [/^error certificates.*expired 2 h ago/, { certificateEnd: new Date(NOW - 2 * HOUR) }],
   [
     /^error members: n1 .* 2 h.*: refused.*remove P1/,
-    { members: members({ state: "missing" }), notices: [{ ...REFUSED, peer: "P1" }] },
+    { members: members({ state: "missing" }), conditions: [MISSING], notices: [{ ...REFUSED, peer: "P1" }] },
   ],
   [
     /^warning versions: this node runs 1; n1 2, n2 reports no version/,
@@ -99,7 +97,7 @@ test("errors come before warnings, and causes before their effects", () => {
     backups: undefined,
     isHttpRemote: true,
     members: members({ state: "missing" }),
-    storageFailure: "full",
+    conditions: [{ kind: "cannot-store", message: "full", blocksReadiness: true }, MISSING],
   });
   expect(found.map((line) => line.split(":")[0])).toEqual([
     "error disk",

@@ -1,10 +1,11 @@
 // Judges what is known of a running node, and says what to do. No I/O.
+import type { Condition } from "@coppice/replication";
 import { counted } from "../amounts.ts";
 import type { BackupsBody } from "../backup-status.ts";
 import type { LoggedNotice } from "../notice-log.ts";
 import { type Member, type MembersBody, displayName, isMissing } from "../members/member.ts";
 import { AREAS, type Finding, type Result, SEVERITIES, duration, error, ok, orOk, warning } from "./finding.ts";
-import { type FaultyGroup, type Remedies, groupFaults } from "./group-faults.ts";
+import { resultsOf } from "./conditions.ts";
 
 /** An offset includes the time that a heartbeat takes. */
 export const OFFSET_MS_MAX = 5000;
@@ -12,20 +13,11 @@ const RENEW_MS = 14 * 86_400_000;
 /** A notice that nothing takes back counts for so long. */
 const RECENT_MS = 600_000;
 const LOOPBACK = /^\/(?:ip4\/127\.|ip6\/::1\/)/;
-const GROUP_REMEDIES: Remedies = {
-  unreadable:
-    'Stop the node, and run "coppice check", then "coppice repair" if it finds damage. If a newer version wrote the groups, upgrade.',
-  unread: 'Check the disk or the database, then run "coppice recover" to read the groups again.',
-  incomplete: 'Link a peer that has the groups, and run "coppice verify". Without one, restore a backup.',
-};
 
 export interface Facts extends MembersBody {
   readonly now: number;
   readonly disks: readonly Result[];
-  /** Why writes do not reach the storage. */
-  readonly storageFailure: string | undefined;
-  readonly faultyGroups: readonly FaultyGroup[];
-  readonly isClockAhead: boolean;
+  readonly conditions: readonly Condition[];
   /** Groups with writes from the future: how many, some of them, and the date of the latest write. */
   readonly future: { readonly count: number; readonly groups: readonly string[]; readonly until: number };
   /** Groups that approach the limit of actors of version 0.1.0, the most that one has, and the linked nodes of that version. */
@@ -41,10 +33,6 @@ export interface Facts extends MembersBody {
   /** Whether other machines can connect to the HTTP server. */
   readonly isHttpRemote: boolean;
   readonly isDraining: boolean;
-  /** What a node says that knows of its removal. */
-  readonly removal?: string | undefined;
-  /** Why it is not caught up. */
-  readonly catchingUp: string | undefined;
   /** Newest first. */
   readonly notices: readonly LoggedNotice[];
   readonly backups: Pick<BackupsBody, "newest" | "failure" | "isOverdue" | "location"> | undefined;
@@ -56,7 +44,7 @@ export function diagnose(facts: Facts): Finding[] {
   const agrees =
     compared === 0 ? "no peer to compare with" : `within ${duration(OFFSET_MS_MAX)} of ${counted(compared, "peer")}`;
   const results: Record<(typeof AREAS)[number], readonly Result[]> = {
-    disk: [...storage(facts), ...groupFaults(facts.faultyGroups, GROUP_REMEDIES), ...facts.disks],
+    disk: [...storage(facts), ...facts.disks],
     clock: orOk([...clocks(facts), ...futureWrites(facts)], `${agrees}; no writes from the future`),
     addresses: orOk(addresses(facts), facts.addresses.map((address) => address.replace(/\/p2p\/.*/, "")).join(", ")),
     certificates: [certificate(facts)],
@@ -68,42 +56,34 @@ export function diagnose(facts: Facts): Finding[] {
   return findings.toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
 }
 
-function* storage({ storageFailure, notices }: Facts): Generator<Result> {
-  if (storageFailure !== undefined) {
-    yield error(
-      `writes do not reach the storage: ${storageFailure}`,
-      "Fix that cause; the node then resumes writing automatically.",
-    );
-  }
+function* storage({ conditions, notices }: Facts): Generator<Result> {
+  yield* resultsOf(conditions, ["cannot-store", "damaged"]);
   const damage = notices.find(({ code }) => code === "STORAGE_DAMAGED");
-  if (damage !== undefined) {
-    yield warning(
-      `damage was found: ${damage.message}`,
-      'Run "coppice verify": peers supply the missing data. Check the disk.',
-    );
-  }
+  if (damage !== undefined && !conditions.some(({ kind }) => kind === "damaged"))
+    yield warning(`damage was found since the start: ${damage.message}`, "Check the disk.");
 }
 
-function* clocks({ members: all, isClockAhead }: Facts): Generator<Result> {
+function* clocks({ members: all, conditions }: Facts): Generator<Result> {
+  const refusal = resultsOf(conditions, ["clock-wrong"]);
   const peers = all.flatMap((one) =>
     one.clockOffsetMs === null ? [] : { name: displayName(one), ms: one.clockOffsetMs },
   );
   const off = peers.filter(({ ms }) => Math.abs(ms) > OFFSET_MS_MAX);
   const [first] = off;
-  if (first === undefined) return;
+  if (first === undefined) return yield* refusal;
   const isAgainstAll = off.length === peers.length && off.every(({ ms }) => Math.sign(ms) === Math.sign(first.ms));
   if (!isAgainstAll) {
     for (const { name, ms } of off)
       yield warning(`the clock of ${name} is ${offset(ms)} this node's`, `Set the clock of ${name} (NTP).`);
-    return;
+    return yield* refusal;
   }
   const isOne = peers.length === 1;
   const message = `this node's clock is ${offset(-first.ms)} ${isOne ? `that of ${first.name}` : "those of all its peers"}`;
   const remedy = isOne
     ? 'Run "date -u" on both machines, and set the wrong clock (NTP).'
     : "Set this machine's clock (NTP).";
-  yield isClockAhead
-    ? error(`${message}, so it refuses writes`, `${remedy} No restart is needed.`)
+  yield refusal[0]
+    ? { ...refusal[0], message: `${message}, so it refuses writes`, remedy: `${remedy} No restart is needed.` }
     : warning(message, remedy);
 }
 
@@ -166,9 +146,10 @@ export function certificate({
 function* members(facts: Facts): Generator<Result> {
   const twice = facts.notices.find(({ code, at }) => code === "DUPLICATE_IDENTITY" && facts.now - at < RECENT_MS);
   if (twice !== undefined) yield error(`${duration(facts.now - twice.at)} ago: ${twice.message}`, "Stop the copy.");
-  const absent = facts.members.filter(isMissing);
-  if (facts.removal !== undefined)
-    return yield error(facts.removal, 'Run "coppice members" on another node. Add this one there again, or stop it.');
+  yield* resultsOf(facts.conditions, ["removed", "copying", "stuck"]);
+  // The remedies for missing members would mislead there.
+  if (facts.conditions.some(({ kind }) => kind === "removed")) return;
+  const absent = facts.members.filter(({ peer }) => facts.conditions.some(({ peers }) => peers?.includes(peer)));
   // A node learns of its removal only when it connects to a member.
   if (absent.length > 1 && absent.length === facts.members.length - 1) {
     yield error(
@@ -176,7 +157,7 @@ function* members(facts: Facts): Generator<Result> {
       'Run "coppice members" on another node. If this one is not listed there, it was removed: stop it, or add it again.',
     );
   }
-  for (const member of absent) yield missing(member, facts);
+  for (const member of absent) yield { ...missing(member, facts), condition: "members-missing" };
   for (const problem of facts.rosterProblems) {
     yield warning(
       problem,
@@ -189,7 +170,6 @@ function* members(facts: Facts): Generator<Result> {
       waits.message,
       'Start or upgrade absent members, or run "coppice members remove" for each. For a copy, run "coppice collect --force".',
     );
-  if (facts.catchingUp !== undefined) yield warning(facts.catchingUp, "Wait before you stop another node.");
   if (facts.isDraining)
     yield warning(
       "this node is drained, so load balancers avoid it",

@@ -1,8 +1,9 @@
 // What a diagnosis consists of.
+import type { ConditionKind } from "@coppice/replication";
 
 /** In the order in which to mend them: a full disk or a wrong clock causes trouble further down. */
 export const AREAS = ["disk", "clock", "addresses", "certificates", "members", "versions", "backups"] as const;
-/** `error`: writes are refused or at risk now. `warning`: they will be, or might be. */
+/** `error`: writes are refused, lost or at risk now. `warning`: they will be, or might be. */
 export const SEVERITIES = ["error", "warning", "ok"] as const;
 /** The most groups that a finding names. */
 export const GROUPS_MAX = 1000;
@@ -10,6 +11,8 @@ export const GROUPS_MAX = 1000;
 export interface Finding {
   readonly area: (typeof AREAS)[number] | "database";
   readonly severity: (typeof SEVERITIES)[number];
+  /** The kind of condition that it reports, if any. */
+  readonly condition?: ConditionKind;
   readonly message: string;
   /** What to do; absent where all is well. */
   readonly remedy?: string;

@@ -41,7 +41,7 @@ test.each<[string, Load, string, string]>([
   ["a newer format", failing("UNSUPPORTED_FORMAT"), "error", "cannot be loaded"],
   ["an undecodable state", undecodable, "error", "cannot be loaded"],
   ["a failed read", failing("IO"), "error", "could not be read"],
-  ["lost records", () => undefined, "warning", "lost data"],
+  ["lost records", () => undefined, "error", "lost data"],
 ])("the diagnosis names a group with %s", async (_, load, severity, text) => {
   const { findings } = await afterLoad(load);
   expect(await findings()).toMatchObject([

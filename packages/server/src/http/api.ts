@@ -1,5 +1,5 @@
 /** The bodies of requests and responses, as the server sends and the client reads them. */
-import type { AckLevel, FeedStatus, GroupStatus, PeerStatus, Verdict } from "@coppice/replication";
+import type { AckLevel, Condition, FeedStatus, GroupStatus, PeerStatus, Verdict } from "@coppice/replication";
 import { formatGroupId } from "@coppice/storage";
 import type { Scope } from "../auth/grant.ts";
 import type { UnreachedMember } from "../members/member.ts";
@@ -24,6 +24,11 @@ export interface StatusBody {
   /** For tokens of all domains, where the node has change feeds. */
   readonly feeds?: readonly FeedStatus[];
   readonly types: readonly string[];
+}
+
+/** `GET /v1/conditions` */
+export interface ConditionsBody {
+  readonly conditions: readonly Condition[];
 }
 
 /** `POST /v1/drain` */
@@ -234,6 +239,8 @@ export interface VerificationBody {
   readonly unlinked?: readonly string[];
   /** How many groups the node had yet to fetch when it began, if any. */
   readonly unfetched?: number;
+  /** Present if the node has other members, and none of them took part. */
+  readonly reachedNone?: true;
 }
 
 /** `GET /v1/groups/:id/presence` */

@@ -54,6 +54,7 @@ import { exportRoutes } from "./routes/export.ts";
 import { supersededRoutes } from "./routes/superseded.ts";
 import { garbageRoutes } from "./routes/garbage.ts";
 import { groupRoutes } from "./routes/groups.ts";
+import { conditionRoutes } from "./routes/conditions.ts";
 import { healthRoutes } from "./routes/health.ts";
 import { inviteRoutes } from "./routes/invites.ts";
 import { linkRoutes } from "./routes/link.ts";
@@ -428,6 +429,7 @@ function addRoutes(
     () => document,
   );
   healthRoutes(app, readiness, context.fleet);
+  conditionRoutes(app, context);
   drainRoutes(app, context, readiness);
   statusRoutes(app, context);
   groupRoutes(app, context);

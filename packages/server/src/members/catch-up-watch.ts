@@ -38,10 +38,12 @@ export class CatchUpWatch {
     this.#aloneMs = when === "serving" && firstLinkMs > 0 ? firstLinkMs : Math.max(ALONE_MS, firstLinkMs);
     if (this.#waitsForAll && expectsPeers) this.#reason = "the node is waiting for a connection to another member";
     this.#timer = setInterval(() => this.look(), LOOK_MS).unref();
+    node.health.lagWatches.add(this);
   }
 
   close(): void {
     clearInterval(this.#timer);
+    this.#node.health.lagWatches.delete(this);
   }
 
   /** Why the node should get no requests yet; undefined when it may. */
@@ -54,7 +56,7 @@ export class CatchUpWatch {
     if (this.#node.isCopying()) {
       // The phase alone decides when this wait ends.
       this.#reason = undefined;
-      return describeFirstCopy(membership.lacking(), membership.survey.isLevel, membership.absentSources());
+      return this.#node.health.firstCopy();
     }
     if (this.#isDone || (peers > 0 && membership.survey.isLevel)) {
       this.#isDone = true;
@@ -81,11 +83,4 @@ export class CatchUpWatch {
       ? "the node is comparing its groups with its peers"
       : `the node is catching up; groups to go: ${groups}`;
   }
-}
-
-function describeFirstCopy(lacking: number, isStuck: boolean, absent: readonly string[]): string {
-  const names = absent.length > 0 ? `; it waits for ${absent.join(", ")}` : "";
-  if (isStuck)
-    return `the node's first copy is incomplete; start the other members, or remove those that are lost${names}`;
-  return `the node is catching up for the first time${lacking > 0 ? `; groups to go: ${lacking}` : ""}`;
 }

@@ -1,5 +1,5 @@
 // The gauges for alerts on members and clocks.
-import type { MetricsRegistry, Node } from "@coppice/replication";
+import type { ConditionKind, MetricsRegistry, Node } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
 import type { CatchUpWatch } from "./catch-up-watch.ts";
 import { type Member, isMissing } from "./member.ts";
@@ -12,21 +12,16 @@ export function exportMemberMetrics(
   catchUp: CatchUpWatch,
   members: Members | undefined,
 ): void {
-  const internals = new NodeInternals(node);
+  const { health } = new NodeInternals(node);
+  const has = (wanted: ConditionKind): boolean => [...health.ofNode([catchUp])].some(({ kind }) => kind === wanted);
   const single = (name: string, help: string, read: () => number | boolean | undefined): void =>
     registry.gauge({ name, help, labels: [] }, () => {
       const value = read();
       return value === undefined ? [] : [{ labels: {}, value: Number(value) }];
     });
-  single(
-    "coppice_caught_up",
-    "0 while the node is not ready because it catches up",
-    () => catchUp.look() === undefined,
-  );
-  single(
-    "coppice_clock_refuses_writes",
-    "1 while the clock is so wrong that writes are refused",
-    () => internals.isClockAhead,
+  single("coppice_caught_up", "0 while the node is not ready because it catches up", () => !has("copying"));
+  single("coppice_clock_refuses_writes", "1 while the clock is so wrong that writes are refused", () =>
+    has("clock-wrong"),
   );
   registry.gauge(
     { name: "coppice_clock_offset_seconds", help: "A peer's clock minus this node's", labels: ["peer"] },

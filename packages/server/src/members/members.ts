@@ -70,6 +70,11 @@ export class Members implements AsyncDisposable {
     // A restarted member does not receive its invite's label again, so it uses the stored name.
     this.#label = this.#records.get(node.id)?.report?.name;
     this.#missed = new MissedWrites(this.#internals);
+    this.#internals.health.useMemberList(() =>
+      this.list()
+        .filter(isMissing)
+        .map((member) => ({ peer: member.peer, name: displayName(member) })),
+    );
     const timer = setInterval(() => this.#tick(), UPDATE_MS).unref();
     const unwatch = node.onPeer(() => this.#update());
     const detach = admission.roll.attach({

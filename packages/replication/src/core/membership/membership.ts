@@ -146,6 +146,13 @@ export class Membership {
     return [...all].filter((id) => id !== self && !isPresent(id) && this.known.isLasting(id));
   }
 
+  /** Those of them that are linked neither to this member nor to one of its peers. */
+  unreached(): PeerId[] {
+    const { members } = this.#environment.core.peers;
+    const links = [...members.values()].map((peer) => this.#environment.linksOf(peer));
+    return this.absent().filter((id) => !members.has(id) && !links.some((linked) => linked.has(id)));
+  }
+
   /** Whom its first copy waits for. This node need not have met them. */
   absentSources(): PeerId[] {
     return this.#joining === "copying" ? this.#copy.absentSources() : [];

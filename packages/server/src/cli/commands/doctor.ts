@@ -17,8 +17,9 @@ export function doctorCommand(program: Command, { streams }: CliContext): void {
       "Checks the disk, clock, addresses, certificates, members, versions and backups, and prints the steps to " +
         "take. Changes nothing. Exits with status 8 if it finds an error, but not for warnings.",
     )
+    .option("--strict", "also exit with status 8 for warnings")
     .addHelpText("after", "\nExample:\n  $ coppice doctor --data ./a");
-  withConnection(command).action(async (options: ClientOptions) => {
+  withConnection(command).action(async (options: ClientOptions & { readonly strict?: true }) => {
     const show = (findings: readonly Finding[]): void =>
       streams.out(options.json === true ? findings.map((finding) => jsonLine(finding)).join("") : describe(findings));
     let findings: readonly Finding[];
@@ -34,6 +35,9 @@ export function doctorCommand(program: Command, { streams }: CliContext): void {
     show(findings);
     const errors = findings.filter(({ severity }) => severity === "error").length;
     if (errors > 0) throw new CliError(EXIT.unavailable, "UNHEALTHY", `${counted(errors, "error")} found`);
+    const warnings = findings.filter(({ severity }) => severity === "warning").length;
+    if (options.strict === true && warnings > 0)
+      throw new CliError(EXIT.unavailable, "UNHEALTHY", `${counted(warnings, "warning")} found`);
   });
 }
 

@@ -1,6 +1,6 @@
 /** Commands about the node as a whole and its peers. */
-import type { Command } from "commander";
-import type { FeedStatus } from "@coppice/replication";
+import { type Command, Option } from "commander";
+import type { Condition, FeedStatus } from "@coppice/replication";
 import type { StoredReport } from "../../daemon/offline.ts";
 import type {
   DomainsBody,
@@ -17,17 +17,25 @@ import { type CliContext, type ClientOptions, aboutGroup, connect, groupId, with
 import { CliError, EXIT } from "../failure.ts";
 import { counted, figure, formatBytes, tally } from "../../amounts.ts";
 import { table } from "../output.ts";
+import { checkConditions, readConditions, unhealthy } from "../conditions.ts";
+import { readyCommand } from "./ready.ts";
 import { leaveCommand } from "./leave.ts";
 import { membersMissing } from "./members.ts";
 import { withProgress } from "../progress.ts";
 import { jsonLine, printable } from "../../printable.ts";
 
-interface RecoverOptions extends ClientOptions {
+interface CheckOptions extends ClientOptions {
+  readonly strict?: true;
+}
+
+interface RecoverOptions extends CheckOptions {
+  readonly acknowledgeLoss?: true;
   readonly dryRun?: true;
 }
 
 export function nodeCommands(program: Command, context: CliContext): void {
   statusCommand(program, context);
+  readyCommand(program, context);
   typesCommand(program, context);
   domainsCommand(program, context);
   peersCommand(program, context);
@@ -46,28 +54,39 @@ function statusCommand(program: Command, { streams }: CliContext): void {
     .command("status")
     .summary("show a node's identity and readiness")
     .description(
-      "Shows a node's identity and size. Exits with status 8 if its storage refuses writes, or it is drained.",
+      "Shows a node's identity, size and conditions. Exits with status 8 if its storage refuses writes, or it is drained.",
     )
-    .option("--strict", "also fail with status 8 while a member is missing, or the node is not ready")
+    .option("--strict", "also fail with status 8 while the node has any condition, or is not ready")
     .addHelpText("after", "\nExample:\n  $ coppice status --data ./a");
-  withConnection(command).action(async (options: ClientOptions & { readonly strict?: true }) => {
+  withConnection(command).action(async (options: CheckOptions) => {
     const client = await connect(options);
     const status = await client.request<StatusBody>("GET", "/v1/status");
     let unready: CliError | undefined;
     try {
       await client.request("GET", "/v1/ready");
     } catch (error) {
-      if (!(error instanceof CliError) || !["NOT_READY", "CLOSED"].includes(error.code)) throw error;
+      if (!(error instanceof CliError) || error.status !== EXIT.unavailable) throw error;
       unready = error;
     }
-    streams.out(options.json === true ? jsonLine(status) : describeStatus(status, client.url, unready));
-    if (options.strict !== true && unready?.code !== "CLOSED") return;
-    if (unready !== undefined) throw unready;
+    const conditions = await readConditions(client);
+    streams.out(
+      options.json === true
+        ? jsonLine({ ...status, conditions })
+        : describeStatus(status, client.url, unready, conditions),
+    );
+    if (unready !== undefined && (options.strict === true || unready.code !== "NOT_READY")) throw unready;
+    if (options.strict !== true) return;
     if (status.missing !== undefined && status.missing.length > 0) throw membersMissing(status.missing);
+    checkConditions(conditions, true);
   });
 }
 
-function describeStatus(status: StatusBody, url: string, unready: Error | undefined): string {
+function describeStatus(
+  status: StatusBody,
+  url: string,
+  unready: Error | undefined,
+  conditions: readonly Condition[] = [],
+): string {
   const { name = "", members, missing = [], fleet } = status;
   const absent = missing.length === 0 ? "none missing" : `${missing.length} missing: ${missing.join(", ")}`;
   const rows = [
@@ -82,6 +101,7 @@ function describeStatus(status: StatusBody, url: string, unready: Error | undefi
     ...(name === "" ? [] : [["name", name]]),
     ...(members === undefined ? [] : [["members", `${members}, ${absent}`]]),
     ...(status.feeds ?? []).map((feed) => ["feed", describeFeed(feed)]),
+    ...conditions.map(({ kind, message }) => ["condition", `${kind}: ${message}`]),
     ["ready", unready === undefined ? "yes" : `no: ${unready.message}`],
   ];
   return rows.map(([key = "", value = ""]) => `${key.padEnd(13)}${printable(value)}\n`).join("");
@@ -241,17 +261,26 @@ function recoverCommand(program: Command, { streams }: CliContext): void {
     .command("recover")
     .summary("load every stored group and report what was found")
     .description(
-      "Loads every stored group of a running node, and exits with status 8 if one cannot be read. With " +
+      "Loads every stored group of a running node, and exits with status 8 if one cannot be read or data was lost. With " +
         "--dry-run, it loads nothing and needs no running node, and reports what a start would find.",
     )
     .option("--dry-run", "load nothing, only report what is stored")
+    .addOption(
+      new Option("--acknowledge-loss", "accept the losses found, so that they are no longer reported").conflicts(
+        "dryRun",
+      ),
+    )
+    .option("--strict", "also fail for any damage since the start, unknown types, and any condition of the node")
     .addHelpText("after", "\nExamples:\n  $ coppice recover --dry-run --data ./a\n  $ coppice recover --data ./a");
   withConnection(command).action(async (options: RecoverOptions) => {
-    const { data, url, dryRun = false } = options;
+    const { data, url, dryRun = false, strict = false } = options;
     if (dryRun && url === undefined && data !== undefined && !(await isServed(data, options.timeout))) {
       const { listDirectory } = await import("../../daemon/offline.ts");
       const stored = await listDirectory(data);
       streams.out(options.json === true ? jsonLine(stored) : describeStored(stored));
+      if (stored.losses !== undefined || stored.degraded.length > 0)
+        throw unhealthy(`${data} may have lost writes; start the node, and run "coppice doctor"`);
+      if (strict && stored.damage !== undefined) throw unhealthy(`${data} has damaged records; check the disk`);
       return;
     }
     const client = await connect(options);
@@ -259,6 +288,7 @@ function recoverCommand(program: Command, { streams }: CliContext): void {
       client.work<RecoveryBody>("/v1/recoveries", { dryRun }, tell),
     );
     streams.out(options.json === true ? jsonLine(report) : describe(report));
+    if (options.acknowledgeLoss === true) await client.request("POST", "/v1/loss-acknowledgements", {});
     if (report.failed.length > 0) {
       throw new CliError(
         EXIT.unavailable,
@@ -266,6 +296,10 @@ function recoverCommand(program: Command, { streams }: CliContext): void {
         `${counted(report.failed.length, "group")} cannot be read`,
       );
     }
+    checkConditions(await readConditions(client), strict);
+    if (strict && report.unknown.length > 0)
+      throw unhealthy(`${counted(report.unknown.length, "group")} of an unknown type`);
+    if (strict && report.damage?.[0] !== undefined) throw unhealthy("damage was found since the start; check the disk");
   });
 }
 
@@ -275,11 +309,13 @@ function verifyCommand(program: Command, { streams }: CliContext): void {
     .summary("compare a group, or all, with every peer")
     .description(
       "Compares a running node's groups with those of its peers, and lists the differences. Different events " +
-        "are normal during writes. Different content for the same events is a bug, and exits with status 6.",
+        "are normal during writes. Different content for the same events is a bug, and exits with status 6. " +
+        "It exits with status 8 if it reached none of the other members, or data was lost.",
     )
     .argument("[id]", "the group, such as counter/views; default: all", groupId)
+    .option("--strict", "also fail unless all members were compared and are equal, and the node has no condition")
     .addHelpText("after", "\nExamples:\n  $ coppice verify --data ./a\n  $ coppice verify counter/views --data ./a");
-  withConnection(command).action(async (group: string | undefined, options: ClientOptions) => {
+  withConnection(command).action(async (group: string | undefined, options: CheckOptions) => {
     const client = await connect(options);
     const report = await withProgress(streams, options, ["comparing", "groups"], ({ tell }) =>
       aboutGroup(client, group ?? "", () =>
@@ -292,6 +328,16 @@ function verifyCommand(program: Command, { streams }: CliContext): void {
       const message = `${counted(report.divergent.length, "group")} ${differ} from a peer's`;
       throw new CliError(EXIT.conflict, "DIVERGENT", message);
     }
+    const { reachedNone = false, groups, equal, unlinked = [], unfetched = 0 } = report;
+    const { strict = false } = options;
+    if (reachedNone) throw unhealthy('nothing was compared, because no other member responded; see "coppice members"');
+    // Damage of other groups says nothing about the one that was asked for.
+    const isRelevant = ({ damage, groups: ids }: Condition): boolean =>
+      strict || group === undefined || damage === "lost" || ids?.includes(group) === true;
+    checkConditions((await readConditions(client))?.filter(isRelevant), strict);
+    if (strict && unlinked.length > 0) throw unhealthy(`not compared with ${unlinked.join(", ")}`);
+    if (strict && groups + unfetched > equal)
+      throw unhealthy(`${counted(groups + unfetched - equal, "group")} not found equal`);
   });
 }
 
@@ -346,6 +392,7 @@ function describeStored({
   snapshotBytes,
   degraded,
   damage = [],
+  losses = [],
   domains,
 }: StoredReport): string {
   const lines = [
@@ -353,7 +400,7 @@ function describeStored({
       `${deleted} deleted, ${degraded.length} degraded`,
     ...domains.map(({ name, groups: count }) => `domain    ${printable(name) || "(none)"}: ${figure(count)}`),
     ...degraded.map((id) => `degraded  ${printable(id)}`),
-    ...damage.map((text) => `damaged   ${printable(text)}`),
+    ...[...new Set([...damage, ...losses])].map((text) => `damaged   ${printable(text)}`),
   ];
   return `${lines.join("\n")}\n`;
 }

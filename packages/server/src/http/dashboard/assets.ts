@@ -20,6 +20,7 @@ const FILES: readonly (readonly [path: string, file: string, type: keyof typeof 
     "format",
     "overview",
     "members",
+    "conditions",
     "feeds",
     "users",
     "groups",

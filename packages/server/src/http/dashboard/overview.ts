@@ -1,5 +1,6 @@
 /** What a person wants to see of a node at a glance. */
-import type { FeedStatus } from "@coppice/replication";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Condition, FeedStatus } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
 import type { MembersBody } from "../../members/member.ts";
 import { VERSION } from "../../version.ts";
@@ -17,6 +18,7 @@ export interface Overview extends Sums, MembersBody, UsersOverview {
   readonly startedAt: string;
   readonly now: string;
   readonly addresses: readonly string[];
+  readonly conditions: readonly Condition[];
   /** Whether writes reach the storage; `late` when that was not known in time. */
   readonly storage: "ok" | "late" | "failed";
   /** Whether writes are refused with `CLOCK_SKEW`. */
@@ -91,6 +93,12 @@ export class OverviewFeed {
   async #overview(sums: Sums): Promise<Overview> {
     const { node, fleet, watchers, members } = this.#context;
     await members?.countMissed();
+    const { health } = this.#internals;
+    const probed = await Promise.race([
+      health.probeStorage().then(() => "ok" as const),
+      sleep(STORAGE_MS, "late" as const, { ref: false }),
+    ]);
+    const conditions = health.conditions();
     return {
       version: VERSION,
       peerId: node.id,
@@ -98,8 +106,9 @@ export class OverviewFeed {
       startedAt: this.#startedAt,
       now: new Date().toISOString(),
       addresses: node.addresses(),
-      storage: await probe(fleet === undefined ? node.sync() : this.#internals.checkStorage()),
-      isClockAhead: this.#internals.isClockAhead,
+      conditions,
+      storage: conditions.some(({ kind }) => kind === "cannot-store") ? "failed" : probed,
+      isClockAhead: conditions.some(({ kind }) => kind === "clock-wrong"),
       ...sums,
       watchers: watchers.taken,
       peers: node.peers().map(peerBody),
@@ -118,18 +127,4 @@ function distinct(notices: readonly LoggedNotice[]): LoggedNotice[] {
   const isSame = (one: LoggedNotice, other: LoggedNotice): boolean =>
     one.code === other.code && one.message === other.message && one.peer === other.peer;
   return notices.filter((notice, index) => notices.findIndex((other) => isSame(notice, other)) === index);
-}
-
-async function probe(check: Promise<void>): Promise<Overview["storage"]> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<"late">((resolve) => (timer = setTimeout(() => resolve("late"), STORAGE_MS)));
-  const synced = check.then(
-    () => "ok" as const,
-    () => "failed" as const,
-  );
-  try {
-    return await Promise.race([synced, late]);
-  } finally {
-    clearTimeout(timer);
-  }
 }

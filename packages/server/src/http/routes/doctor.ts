@@ -31,6 +31,7 @@ const findingSchema = {
   properties: {
     area: { type: "string", enum: [...AREAS, "database"] },
     severity: { type: "string", enum: SEVERITIES },
+    condition: { type: "string", description: "The kind of condition that it reports, if any" },
     message: { type: "string" },
     remedy: { type: "string" },
     groups: { type: "array", items: { type: "string" }, description: `The groups concerned, at most ${GROUPS_MAX}` },
@@ -50,12 +51,11 @@ export function fleetDiagnosisRoutes(
 ): void {
   serveFindings(app, async () => {
     const startMs = performance.now();
-    const storageFailure = await readiness.checkStorage().then(() => undefined, causeOf);
+    await new NodeInternals(node).health.probeStorage();
     return diagnoseFleet({
       database: journal.name,
-      storageFailure,
       responseMs: performance.now() - startMs,
-      faultyGroups: await faultyGroups(new NodeInternals(node)),
+      conditions: node.conditions(),
       now: Date.now(),
       certificateEnd: certificateEnd(app),
       isHttpRemote: isHttpRemote(app),
@@ -88,24 +88,21 @@ async function gatherFacts(app: FastifyInstance, context: DiagnosisContext): Pro
   const { node, members, readiness } = context;
   const internals = new NodeInternals(node);
   await members.countMissed();
+  await internals.health.probeStorage();
   return {
     disks: await checkDisks(context.directories ?? []),
-    storageFailure: await readiness.checkStorage().then(() => undefined, causeOf),
-    faultyGroups: await faultyGroups(internals),
     future: await futureWrites(internals),
     manyActors: await manyActors(internals),
     now: Date.now(),
     members: members.list(),
     rosterProblems: members.rosterProblems(),
-    isClockAhead: internals.isClockAhead,
+    conditions: node.conditions(),
     addresses: node.addresses(),
     configured: members.configured,
     peerAddresses: node.peers().map(({ addresses }) => addresses),
     certificateEnd: certificateEnd(app),
     isHttpRemote: isHttpRemote(app),
     isDraining: readiness.isDraining,
-    removal: internals.membership.phase === "removed" ? internals.membership.refusal()?.message : undefined,
-    catchingUp: readiness.catchUp.look(),
     notices: context.notices?.latest(Number.POSITIVE_INFINITY) ?? [],
     backups: context.backups?.status(),
   };
@@ -115,19 +112,6 @@ async function manyActors(node: NodeInternals): Promise<Facts["manyActors"]> {
   const { groups, olderNodes } = await node.manyActors();
   const largest = groups.toSorted(([, a], [, b]) => b - a).slice(0, GROUPS_MAX);
   return largest[0] && { groups: largest.map(([id]) => formatGroupId(id)), most: largest[0][1], olderNodes };
-}
-
-async function faultyGroups(node: NodeInternals): Promise<Facts["faultyGroups"]> {
-  return (await node.groupFaults()).map(({ id, kind, failure }) => ({
-    id: formatGroupId(id),
-    kind,
-    cause: failure === undefined ? undefined : causeOf(failure),
-  }));
-}
-
-function causeOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  return error.cause instanceof Error ? error.cause.message : error.message;
 }
 
 async function futureWrites(node: NodeInternals): Promise<Facts["future"]> {

@@ -46,6 +46,7 @@ const responseSchema = {
     peers: { type: "integer", description: "Linked peers" },
     unlinked: { type: "array", items: { type: "string" }, description: "Members that were not compared with, if any" },
     unfetched: { type: "integer", description: "Groups that this node had yet to fetch when it began, if any" },
+    reachedNone: { const: true, description: "Present if there are other members, and none of them took part" },
     equal: { type: "integer", description: "Groups for which every linked peer has the same content" },
     divergent: {
       type: "array",
@@ -112,11 +113,13 @@ async function verifyAll(
   const waiting = [...undecided];
   const total = equal + waiting.length;
   let done = equal;
+  let isAnswered = equal > 0;
   const work = async (): Promise<void> => {
     for (let group = waiting.pop(); group !== undefined; group = waiting.pop()) {
       signal.throwIfAborted();
       const body = await verifyOne(node, group, timeoutMs, signal);
       const verdicts = Object.values(body.peers);
+      isAnswered ||= verdicts.length > 0;
       if (verdicts.includes("divergent")) divergent.push(body);
       else if (body.code !== undefined || verdicts.some((verdict) => verdict !== "equal")) different.push(body);
       tell({ done: ++done, total });
@@ -126,12 +129,16 @@ async function verifyAll(
   const unlinked = (members?.list() ?? []).filter(
     ({ peer, state }) => state !== "self" && !(state === "linked" && linked.has(peer)),
   );
+  const isMissing = node.conditions().some(({ kind }) => kind === "members-missing");
+  const isSilent = !isAnswered && (different.some(({ code }) => code === "TIMEOUT") || (isMissing && total > 0));
+  const reachedNone = node.peers().length === 0 ? isMissing : isSilent;
   return {
     groups: total,
     peers: node.peers().length,
     equal: total - divergent.length - different.length,
     divergent,
     different: different.slice(0, LISTED_MAX),
+    ...(reachedNone && { reachedNone }),
     ...(unfetched > 0 && { unfetched }),
     ...(unlinked.length > 0 && { unlinked: unlinked.map(displayName) }),
   };

@@ -5,7 +5,6 @@ import { CatchUpWatch, type Joining, type ReadyWhen } from "../../members/catch-
 
 /** For how long an answer serves those who send no token: anybody may ask them, and each look writes. */
 const KEPT_MS = 1000;
-const LOOK_MS_MAX = 5000;
 /** Who has asked within this time will ask again: a load balancer. */
 const PROBED_MS = 60_000;
 
@@ -13,7 +12,7 @@ const PROBED_MS = 60_000;
 export class Readiness {
   readonly #internals: NodeInternals;
   readonly catchUp: CatchUpWatch;
-  #kept: Promise<boolean> | undefined;
+  #kept: Promise<unknown> | undefined;
   #probedAtMs = Number.NEGATIVE_INFINITY;
   /** Set while a stop is near: whoever asks is to send nobody any more. */
   isDraining = false;
@@ -36,46 +35,27 @@ export class Readiness {
   /** Fails with the reason why not: `CLOSED`, `NOT_READY`, `STORAGE_FAILED`. */
   async check(): Promise<void> {
     if (this.isDraining) throw new ReplicationError("CLOSED", "the node is about to stop: send requests to another");
-    await this.checkStorage();
+    const { health } = this.#internals;
+    await health.probeStorage();
+    // Its code gives the status, such as 507 for a full disk.
+    if (health.probeFailure instanceof Error) throw health.probeFailure;
     const reason = this.#reason();
     if (reason !== undefined) throw new ServerError("NOT_READY", reason);
   }
 
   #reason(): string | undefined {
-    return this.#internals.isClockAhead
-      ? "the node's clock is far ahead or was reset, so it refuses writes"
-      : (this.#internals.membership.refusal()?.message ?? this.catchUp.look());
-  }
-
-  /** Fails unless writes reach the storage. */
-  async checkStorage(): Promise<void> {
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<void>((resolve, reject) => {
-      const error = new ServerError("NOT_READY", `the storage took more than ${LOOK_MS_MAX} ms`);
-      // A node that catches up has commits of thousands of groups. That is then the reason to give, and no fault of its disk.
-      timer = setTimeout(() => (this.catchUp.look() === undefined ? reject(error) : resolve()), LOOK_MS_MAX);
-    });
-    try {
-      // The barrier is the only honest answer: a disk that is full shows at the next write and not before.
-      await Promise.race([this.#internals.checkStorage(), late]);
-    } finally {
-      clearTimeout(timer);
-    }
+    const { health, membership } = this.#internals;
+    const condition = [...health.ofNode([this.catchUp])].find(({ blocksReadiness }) => blocksReadiness);
+    // A member that is leaving is healthy, but takes no writes.
+    return (condition ?? membership.refusal())?.message;
   }
 
   /** The same for a load balancer: without a reason, and from a look of at most a second ago. */
   async probe(): Promise<boolean> {
     this.#probedAtMs = performance.now();
-    this.#kept ??= this.#look();
-    return (await this.#kept) && !this.isDraining && this.#reason() === undefined;
-  }
-
-  async #look(): Promise<boolean> {
-    const isReady = await this.checkStorage().then(
-      () => true,
-      () => false,
-    );
-    setTimeout(() => (this.#kept = undefined), KEPT_MS).unref();
-    return isReady;
+    await (this.#kept ??= this.#internals.health
+      .probeStorage()
+      .then(() => setTimeout(() => (this.#kept = undefined), KEPT_MS).unref()));
+    return !this.isDraining && this.#reason() === undefined;
   }
 }

@@ -1,0 +1,144 @@
+// The one list of what is wrong with a node. Readiness, metrics, commands and the dashboard only present it.
+import type { Driver } from "../node/driver.ts";
+import type { PeerId } from "../transport.ts";
+import { type Condition, type ConditionKind, causeOf } from "./condition.ts";
+import { groupConditions } from "./group-conditions.ts";
+import { Losses } from "./losses.ts";
+import type { NodeServices } from "./node-services.ts";
+
+const REVIEW_MS = 1000;
+const PROBE_MS_MAX = 5000;
+
+/** Says why a node that has its first copy is still too far behind for an HTTP server's requests. */
+export interface LagWatch {
+  look(): string | undefined;
+}
+
+export interface MissingMember {
+  readonly peer: PeerId;
+  readonly name: string;
+}
+
+export class NodeHealth {
+  readonly losses: Losses;
+  readonly lagWatches: Set<LagWatch> = new Set();
+  readonly #services: NodeServices;
+  readonly #driver: Driver;
+  #missing: () => readonly MissingMember[] = () => this.#unreached();
+  #probing: Promise<void> | undefined;
+  #probeFailure: unknown;
+  #isProbeLate = false;
+
+  constructor(services: NodeServices) {
+    this.#services = services;
+    this.#driver = services.role.driver;
+    this.losses = new Losses(this.#driver, services.members.membership, () => this.#missing().map(({ peer }) => peer));
+  }
+
+  /** Call it before the first link, so that a loss of this start has only the earlier members as witnesses. */
+  async start(): Promise<void> {
+    await this.losses.review();
+    const timer = setInterval(() => {
+      void this.losses.review();
+      if (this.#probeFailure !== undefined) void this.probeStorage();
+    }, REVIEW_MS);
+    timer.unref?.();
+    this.#driver.onStop(() => clearInterval(timer));
+  }
+
+  /** A daemon also knows names, and members that it has never linked with. */
+  useMemberList(missing: () => readonly MissingMember[]): void {
+    this.#missing = missing;
+  }
+
+  /** The most urgent first. */
+  conditions(): Condition[] {
+    return [...this.ofNode(), ...this.losses.conditions(), ...groupConditions(this.#driver.core), ...this.#ofMembers()];
+  }
+
+  /** The start of the list, which has all that blocks readiness, and looks at no group. */
+  *ofNode(watches: Iterable<LagWatch> = this.lagWatches): Generator<Condition> {
+    const { clock, membership } = this.#services.members;
+    const copying = this.firstCopy() ?? [...watches].map((watch) => watch.look()).find(Boolean);
+    const failure = this.#driver.core.pipeline.failure ?? this.#probeFailure;
+    if (failure !== undefined) yield blocking("cannot-store", `writes do not reach the storage: ${causeOf(failure)}`);
+    else if (this.#services.fleet?.stats().isStalled === true)
+      yield blocking("cannot-store", "reads or commits in the database make no progress");
+    // A node that catches up has commits of thousands of groups, which is no fault of its disk.
+    else if (this.#isProbeLate && copying === undefined)
+      yield blocking("cannot-store", `the storage took more than ${PROBE_MS_MAX} ms`);
+    if (clock.isWrong)
+      yield blocking("clock-wrong", "the node's clock is far ahead or was reset, so it refuses writes");
+    if (membership.phase === "removed") {
+      const refusal = membership.refusal();
+      yield {
+        kind: "removed",
+        message: refusal?.message ?? "this device was removed",
+        blocksReadiness: refusal !== undefined,
+      };
+    }
+    if (copying !== undefined) yield blocking("copying", copying);
+  }
+
+  /** Describes the first copy while it is incomplete. */
+  firstCopy(): string | undefined {
+    const { membership } = this.#services.members;
+    if (membership.joining !== "copying") return undefined;
+    const [lacking, absent] = [membership.lacking(), membership.absentSources()];
+    if (!membership.survey.isLevel)
+      return `the node is catching up for the first time${lacking > 0 ? `; groups to go: ${lacking}` : ""}`;
+    const names = absent.length > 0 ? `; it waits for ${absent.join(", ")}` : "";
+    return `the node's first copy is incomplete; start the other members, or remove those that are lost${names}`;
+  }
+
+  /** What the last probe has rejected with. */
+  get probeFailure(): unknown {
+    return this.#probeFailure;
+  }
+
+  /** Brings `cannot-store` up to date, because a full disk shows only at the next write. It ends in five seconds, and never rejects. */
+  probeStorage(): Promise<void> {
+    return (this.#probing ??= new Promise<void>((resolve) => {
+      const end = (isLate: boolean, failure: unknown): void => {
+        clearTimeout(timer);
+        [this.#isProbeLate, this.#probeFailure] = [isLate, failure];
+        resolve();
+      };
+      const timer = setTimeout(() => end(true, undefined), PROBE_MS_MAX);
+      this.checkStorage().then(
+        () => end(false, undefined),
+        (error: unknown) => end(false, error),
+      );
+    }).finally(() => (this.#probing = undefined)));
+  }
+
+  /**
+   * Rejects unless the storage takes writes. Unlike `Node.sync` it does not wait for the snapshots that are due: a busy node
+   * has thousands, and new writes go ahead of them.
+   */
+  async checkStorage(): Promise<void> {
+    const { core, storage } = this.#driver;
+    this.#driver.checkOpen();
+    // This tries once more.
+    if (core.pipeline.failure !== undefined) await this.#driver.settled();
+    await storage.sync();
+    core.pipeline.check();
+  }
+
+  *#ofMembers(): Generator<Condition> {
+    const missing = this.#missing();
+    const count = missing.length;
+    const message = `${count} ${count === 1 ? "member" : "members"} missing: ${missing.map(({ name }) => name).join(", ")}`;
+    if (count > 0)
+      yield { kind: "members-missing", message, blocksReadiness: false, count, peers: missing.map(({ peer }) => peer) };
+  }
+
+  #unreached(): MissingMember[] {
+    const { stored, members } = this.#services;
+    return stored === undefined ? [] : members.membership.unreached().map((peer) => ({ peer, name: peer }));
+  }
+}
+
+function blocking(kind: ConditionKind, message: string): Condition {
+  return { kind, message, blocksReadiness: true };
+}

@@ -1,0 +1,26 @@
+import { h } from "./dom.js";
+
+const GROUPS_SHOWN = 5;
+const STATES = {
+  "cannot-store": ["bad", "Storage fails"],
+  "clock-wrong": ["bad", "Clock is wrong"],
+  removed: ["bad", "Removed"],
+  copying: ["warn", "Catching up"],
+  damaged: ["bad", "Data is damaged"],
+  stuck: ["warn", "Groups are stuck"],
+  "members-missing": ["warn", "Members missing"],
+};
+
+/** @returns {[style: string, title: string]} */
+export function stateOf({ kind }) {
+  return STATES[kind] ?? ["warn", kind];
+}
+
+export function conditionList(conditions) {
+  const items = conditions.map(({ kind, message, groups = [] }) => {
+    const names = groups.length > GROUPS_SHOWN ? [...groups.slice(0, GROUPS_SHOWN), "…"] : groups;
+    const text = names.length === 0 ? message : `${message} (${names.join(", ")})`;
+    return h("li", {}, h("p", {}, h("strong", { class: "code" }, kind)), h("p", { class: "message" }, text));
+  });
+  return [h("h2", { id: "conditions" }, "Conditions"), h("ol", { class: "notices", tabindex: "0" }, ...items)];
+}
