@@ -6,6 +6,11 @@
 export const DIFFERENCES = {
   "0.4.0": [
     {
+      file: "packages/server/src/doctor/group-faults.test.ts",
+      test: "the diagnosis names a group with lost records",
+      reason: "a corrected result: lost data is an error, so that the doctor does not succeed after a loss",
+    },
+    {
       file: "packages/replication/src/client/transfers.test.ts",
       test: "a large write from a client > lets a write of another group pass",
       reason:

@@ -6,6 +6,8 @@ import { type CliContext, type ClientOptions, connect, withConnection } from "..
 import { CliError, EXIT } from "../failure.ts";
 
 const AGAIN_MS = 200;
+/** A start with a first copy takes much longer than one response. */
+const WAIT_MS = 300_000;
 
 export function readyCommand(program: Command, { streams }: CliContext): void {
   const command = program
@@ -13,11 +15,13 @@ export function readyCommand(program: Command, { streams }: CliContext): void {
     .summary("wait until a node is ready")
     .description(
       "Waits until a node has started and is ready for requests, even if other members are missing. After " +
-        "--timeout, it prints the reason, and exits with status 3 if no node responds, or else with status 8.",
+        "five minutes, or an explicit --timeout, it prints the reason, and exits with status 3 if no node responds, or else with status 8.",
     )
     .addHelpText("after", "\nExamples:\n  $ coppice ready --data ./a\n  $ coppice ready --data ./a --timeout 600000");
   withConnection(command).action(async (options: ClientOptions) => {
-    await untilReady(options);
+    await untilReady(
+      command.getOptionValueSource("timeout") === "default" ? { ...options, timeout: WAIT_MS } : options,
+    );
     if (options.json === true) streams.out(jsonLine({ ready: true }));
   });
 }
