@@ -113,7 +113,7 @@ test.each(["a", "z"])(
 test("a new member whose only source is lost becomes ready when that member is removed", async () => {
   const { node, watch } = await interruptedCopy("a");
   await expect.poll(() => node.forgetMember("m")).toBe(true);
-  expect(watch.look()).toBeUndefined();
+  await expect.poll(() => watch.look()).toBeUndefined();
 });
 
 test("a group of another type does not keep a new member from becoming ready", async () => {
