@@ -1,7 +1,7 @@
 // Sets aside what a device may read of a group when a checkpoint that it cannot decrypt replaces it. The replicated state
 // cannot keep those boxes, since it must be equal on all nodes. The device shows the copy until the key arrives.
 import { type AnyCrdtType, type SealedState, sealedLog, sealedState } from "@coppice/crdt";
-import { formatGroupId } from "@coppice/storage";
+import { type SupersededState, formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import type { Driver } from "../node/driver.ts";
 import { removeSuperseded } from "../node/remove-superseded.ts";
@@ -24,6 +24,39 @@ export class ReadableCopies {
   constructor(driver: Driver, keys: ReadableCopiesEnvironment) {
     this.#driver = driver;
     this.#keys = keys;
+    if (driver.core.role.deletions !== undefined) this.#followDeletions();
+  }
+
+  #followDeletions(): void {
+    const { core, subscriptions, setAside } = this.#driver;
+    const drop = (key: string): void => void this.#dropDeleted(key).catch(() => {});
+    core.table.changeListeners.add((key) => core.groups.get(key)?.isEmpty === true && queueMicrotask(() => drop(key)));
+    // An earlier run may have failed to, or have had no keys. The node has started by its first tick.
+    const dropAll = (): void => {
+      stop();
+      if (core.role.deletions?.isDevice === true)
+        setAside.load().then(
+          () => new Set(setAside.keys).forEach(drop),
+          () => {},
+        );
+    };
+    const stop = subscriptions.ticks.add(dropAll);
+  }
+
+  /** A deletion takes the copies of its epoch along, unless it has spared that epoch's state, of which they are the readable part. */
+  async #dropDeleted(key: string): Promise<void> {
+    const driver = this.#driver;
+    if (driver.core.role.deletions?.has(key) !== true) return;
+    await driver.setAside.load();
+    const group = driver.core.groups.view(key);
+    if (group === undefined || !driver.setAside.keys.includes(key)) return;
+    const [{ id, epoch: present }, states] = [group, [] as SupersededState[]];
+    for await (const page of (await driver.committed()).listSuperseded({ id })) states.push(...page);
+    driver.core.pipeline.check();
+    const spared = new Set(states.filter((state) => !isCopy(state)).map(({ epoch }) => epoch));
+    for (const { epoch, serial } of states)
+      if (epoch < present && !spared.has(epoch)) await removeSuperseded(driver, id, epoch, serial);
+    driver.tellTick();
   }
 
   /** Watches a group for as long as it is loaded. */
@@ -76,7 +109,7 @@ export class ReadableCopies {
     const copies = new Map<number, Uint8Array>();
     for await (const page of (await this.#driver.committed()).listSuperseded({ id })) {
       for (const { serial = 0, ...copy } of page) {
-        if (copy.epoch === epoch && Math.floor(serial / FIRST_SERIAL) === 1) copies.set(serial, copy.body);
+        if (copy.epoch === epoch && isCopy({ serial })) copies.set(serial, copy.body);
       }
     }
     return copies;
@@ -99,4 +132,8 @@ export class ReadableCopies {
       driver.tellTick();
     }
   }
+}
+
+function isCopy({ serial = 0 }: Pick<SupersededState, "serial">): boolean {
+  return Math.floor(serial / FIRST_SERIAL) === 1;
 }
