@@ -48,7 +48,7 @@ export {
   lookalikeOf,
   parseGroupId,
 } from "./group-id.ts";
-export type { LossRecord } from "./store/loss-record.ts";
+export { LossRecord } from "./store/loss-record.ts";
 export type {
   CatalogueRow,
   Damage,

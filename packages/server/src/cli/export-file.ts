@@ -2,6 +2,7 @@
 import { open, stat } from "node:fs/promises";
 import { isServed, unlessLost } from "./client.ts";
 import { type ClientOptions, connect } from "./context.ts";
+import { readConditions } from "./conditions.ts";
 import { CliError, EXIT } from "./failure.ts";
 import { interruptible } from "./interrupt.ts";
 import { counted, formatBytes } from "../amounts.ts";
@@ -112,11 +113,18 @@ async function* countBlocks(
 }
 
 async function lackOf(data: string, storage: string | undefined): Promise<Lack | undefined> {
-  const { damagedFiles, lacksFirstCopy } = await import("../daemon/offline.ts");
+  const { recordedLosses, lacksFirstCopy } = await import("../daemon/offline.ts");
   if (await lacksFirstCopy(data, storage)) return FIRST_COPY;
-  const [damage] = await damagedFiles(data, storage);
-  if (damage === undefined) return undefined;
-  return { code: "CORRUPT", message: `may lack writes (${damage}); keep your older backups, and see "coppice repair"` };
+  const [damage] = await recordedLosses(data, storage);
+  return lackAfter(damage, "repair");
+}
+
+function lackAfter(loss: string | undefined, command: string): Lack | undefined {
+  if (loss === undefined) return undefined;
+  return {
+    code: "CORRUPT",
+    message: `may lack writes (${loss}); keep your older backups, and see "coppice ${command}"`,
+  };
 }
 
 /** From the node when one runs, else from its directory; and how many groups there are, when that is known. */
@@ -142,12 +150,13 @@ async function exported(
   }
   const client = await connect(options);
   const { groups } = await client.request<{ readonly groups: number }>("GET", "/v1/status");
+  const loss = (await readConditions(client))?.find(({ damage }) => damage === "lost");
   const query = new URLSearchParams({ history: String(history), ...(prefix === undefined ? {} : { prefix }) });
   const { body, headers } = await client.stream(`/v1/export?${query.toString()}`);
   if (body === null) throw new CliError(EXIT.unreachable, "UNREACHABLE", "the node's response has no body");
   return {
     chunks: unlessLost(body),
-    lack: headers.has("first-copy") ? FIRST_COPY : undefined,
+    lack: headers.has("first-copy") ? FIRST_COPY : lackAfter(loss?.message, "doctor"),
     ...(prefix === undefined && { total: groups }),
   };
 }

@@ -10,7 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gCounter } from "@coppice/crdt";
 import { createNode } from "@coppice/replication";
-import { createDomains } from "@coppice/storage";
+import { LossRecord, createDomains } from "@coppice/storage";
 import { openStorage, resolveStorage } from "@coppice/storage/registry";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { defineTable, openTable, unchecked } from "../collections/index.ts";
@@ -324,4 +324,17 @@ describe("the missing folder of a domain that never had a group", () => {
     await writeFile(layout, (await readFile(layout, "utf8")).replace(/"directory".*/, ""));
     await expect(visit({ domains })).rejects.toThrow("the domain cache is stored in");
   });
+});
+
+test("a loss moves with its domain, and keeps a backup from replacing an earlier one", async () => {
+  await visit({ domains: ["views.storage=level:@/views"] });
+  await coppice("backup", file);
+  const complete = await readFile(file);
+  {
+    await using backend = await openStorage(`level:${root}/views`);
+    await new LossRecord(backend).add([{ id: undefined, reason: "a bad block" }]);
+  }
+  await coppice("migrate", "--domain", "views", "--to", `level:${data}`);
+  await expect(coppice("backup", file)).rejects.toThrow("backup.incomplete may lack writes (a bad block)");
+  expect(await readFile(file)).toEqual(complete);
 });

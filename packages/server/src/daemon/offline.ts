@@ -205,13 +205,10 @@ export async function repairDirectory(
   return { ...report, engines: [...engines] };
 }
 
-/** The damaged files that no start has reported yet. They may have taken writes with them. */
-export async function damagedFiles(data: string, uri: string | undefined): Promise<string[]> {
+/** Why the storage may have lost writes, unless peers were compared or the loss was acknowledged. */
+export async function recordedLosses(data: string, uri: string | undefined): Promise<string[]> {
   await using storage = await openExisting(data, uri);
-  return storage
-    .foundDamage()
-    .filter(({ record }) => record === "engine")
-    .map(damageText);
+  return storage.lossRecords().flatMap(({ losses }) => losses.reasons);
 }
 
 /** The groups as one portable stream; a backup has their histories, too. */

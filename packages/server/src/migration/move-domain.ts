@@ -1,6 +1,13 @@
 // Moves the groups of one domain out of, or into, a storage that holds other domains.
 import { isAbsolute } from "node:path";
-import { RECEIPT_SPACE, type StorageBackend, TAILS_KEY, hasGroups, replaceInventoryOf } from "@coppice/storage";
+import {
+  LossRecord,
+  RECEIPT_SPACE,
+  type StorageBackend,
+  TAILS_KEY,
+  hasGroups,
+  replaceInventoryOf,
+} from "@coppice/storage";
 import { type StorageTarget, openStorage } from "@coppice/storage/registry";
 import { isAbsent } from "../daemon/engine-files.ts";
 import {
@@ -34,6 +41,7 @@ export async function moveDomain(plan: MovePlan, domain: string, options: CopyOp
   await replaceInventoryOf(domain, destination, source);
   // The node keeps its secrets with the default domain.
   if (domain === "") await copySecrets(source, destination);
+  await LossRecord.copy(source, destination);
   await writeMoves(data, withMove(known, { domain, from, to, isDone: true, hasLeftovers: true }));
   await writeLayout(data, withDomainAt(data, layout, domain, to));
   return copied;

@@ -30,6 +30,19 @@ export class LossRecord {
     this.#beforeClear = beforeClear;
   }
 
+  /** Groups that move take the losses of their backend along. */
+  static async copy(source: StorageBackend, destination: StorageBackend): Promise<void> {
+    const [from, to] = [new LossRecord(source), new LossRecord(destination)];
+    await Promise.all([from.open(), to.open()]);
+    const [moved, own] = [from.#losses, to.#losses];
+    if (moved.reasons.length === 0) return;
+    await to.#store({
+      reasons: union(own.reasons, moved.reasons),
+      groups: union(own.groups, moved.groups),
+      witnesses: own.witnesses ?? moved.witnesses,
+    });
+  }
+
   get losses(): Losses {
     return this.#losses;
   }

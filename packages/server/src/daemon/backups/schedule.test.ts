@@ -40,7 +40,7 @@ async function setUp(given: Partial<BackupOptions> = {}) {
     onTestFinished(() => schedule.close());
     return schedule;
   };
-  return { to: options.to, node, write, trial, start, schedule: await start() };
+  return { to: options.to, node, storage, write, trial, start, schedule: await start() };
 }
 
 test("backups come by themselves, again and again", async () => {
@@ -178,4 +178,15 @@ describe.skipIf(!process.env["COPPICE_S3"])("in a bucket", () => {
     await expect(location.write("half", broken(), signal)).rejects.toThrow("broke off");
     expect(await location.list(signal)).toEqual([{ name: "whole", bytes: bytes.length }]);
   });
+});
+
+test("no backup expires until a loss is acknowledged", async () => {
+  const { schedule, to, node, storage } = await setUp();
+  const first = basename((await schedule.run()).file);
+  await storage.lossRecords?.()[0]?.add([{ id: undefined, reason: "a bad block" }]);
+  await schedule.run();
+  expect(await readdir(to)).toContain(first);
+  await node.acknowledgeLoss();
+  await schedule.run();
+  expect(await readdir(to)).not.toContain(first);
 });

@@ -183,6 +183,8 @@ export class BackupSchedule implements Backups, AsyncDisposable {
     [this.#newest, this.#unproven] = [newest, unproven];
     const state = { to: this.#options.to, newest, unproven };
     await writePrivate(join(this.#environment.data, STATE_FILE), `${JSON.stringify(state)}\n`);
+    // Only the earlier ones have what was lost.
+    if (this.#environment.node.conditions().some(({ kind }) => kind === "damaged")) return 0;
     // An unproven backup may be of use, so it stays its time. It takes the place of no good one.
     const isGood = ({ name }: BackupFile): boolean => !unproven.includes(name);
     const old = [
