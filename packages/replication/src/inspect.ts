@@ -100,7 +100,7 @@ export async function inspect(node: BaseNode): Promise<InspectedGroup[]> {
       access,
       bytes,
       // A deletion is no event.
-      unsent: isAlone ? 0 : events || Number(isOwed && (isDeleted || writes?.owes === true)),
+      unsent: isAlone ? 0 : events || Number(isOwed && (isDeleted || (writes?.owes ?? group?.isEmpty) === true)),
       setAside: aside.reduce((sum, state) => sum + (state.writes?.length || 1), 0),
       waitingFor: wait?.[0] ?? null,
       reason: [wait?.[1], setAsideReason(aside)].filter(Boolean).join("; "),

@@ -123,6 +123,8 @@ export interface Transport {
         onDiscard?: (() => void) | undefined;
         /** The same, when a device has accepted this one's code, and before the two link. */
         onJoin?: (() => void) | undefined;
+        /** @internal The same, when this node has accepted the code of another. */
+        onAdmit?: (() => void) | undefined;
       }
     | undefined;
   /**

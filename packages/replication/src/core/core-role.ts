@@ -12,6 +12,7 @@ import type { Router } from "./peers/router.ts";
 import type { AwaitedRestores } from "./sync/awaited-restores.ts";
 import type { Confirmations } from "./sync/confirmations.ts";
 import type { ConfirmedWrites } from "./sync/confirmed-writes.ts";
+import type { DeletionRecords } from "./sync/deletion-records.ts";
 import type { MemberLists } from "./sync/member-lists.ts";
 import type { ReadLevel } from "./sync/member-reads.ts";
 import type { MemberMessages, PeerRole } from "./sync/peer-protocol.ts";
@@ -31,6 +32,7 @@ export interface CoreRole extends PeerRole, TableRole, CommitRole {
   /** What to add to the wall clock for the times of events. */
   readonly clockOffsetMs?: number;
   readonly confirmations?: Confirmations;
+  readonly deletions?: DeletionRecords;
   readonly confirmed?: ConfirmedWrites;
   readonly extras?: Extras | undefined;
   readonly router?: Router;

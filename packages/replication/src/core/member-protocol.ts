@@ -248,6 +248,11 @@ export class MemberProtocol implements CoreRole {
 
   deleting(group: Group): void {
     this.deletions.deleting(group);
+    this.confirmed.deleting(group);
+  }
+
+  hasUnsent(group: Group): boolean {
+    return this.confirmed.owesDeletion(group);
   }
 
   deleted(group: Group): void {
@@ -409,9 +414,9 @@ export class MemberProtocol implements CoreRole {
     this.#quiet.heard(peer, message);
     const admitted = this.outside.admits(peer, message) ? this.#rosters.admit(peer, message) : undefined;
     if (admitted?.kind === "ack") this.confirmed.onAck(peer, admitted);
-    if (admitted?.kind !== "vector") return admitted;
-    this.deletions.onVector(peer, admitted);
-    this.confirmed.onVector(peer, admitted);
+    if (admitted?.kind === "vector") this.confirmed.onVector(peer, admitted);
+    if (admitted?.kind === "vector" || admitted?.kind === "events" || admitted?.kind === "state")
+      this.deletions.onMessage(peer, admitted);
     return admitted;
   }
 

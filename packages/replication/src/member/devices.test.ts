@@ -1,10 +1,11 @@
 // What a deletion spares, and what a member knows to be confirmed. The device worlds of the simulation combine these with faults.
+import { VersionVector } from "@coppice/crdt";
 import { yjsDoc } from "@coppice/crdt/yjs";
-import { type GroupId, memoryStorage } from "@coppice/storage";
+import { type GroupId, encodeGroupId, memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
 import { subdocumentId } from "../core/group/subdocument-ids.ts";
 import { inspect } from "../inspect.ts";
-import { Grove, notes } from "../node/nodes.test-support.ts";
+import { Grove, Ghost, notes } from "../node/nodes.test-support.ts";
 import type { Node } from "./node.ts";
 
 /** Three members that have met. Each start dials those that are running. */
@@ -93,4 +94,28 @@ test.for(["pairs", "waits"] as const)("a member that %s counts its unsent writes
     await write(node, "offline");
     expect(await unsent(node)).toEqual([count + 1]);
   }
+});
+
+test("a device counts its deletion as unsent until another has it", async () => {
+  const { start, stop, a } = await three("pairs");
+  await stop("b", "c");
+  await a.delete("list");
+  await stop("a");
+  const node = await start("a");
+  expect(await inspect(node)).toMatchObject([{ group: "list", unsent: 1 }]);
+  await start("b");
+  await node.deliver();
+  await stop("a", "b");
+  expect(await inspect(await start("a"))).toEqual([]);
+});
+
+test("a deletion that a device of a release reports without its vector spares everything", async () => {
+  const { grove, stop, b } = await three("pairs");
+  await stop("a", "c");
+  const released = new Ghost(grove, "c");
+  await released.haunt("b");
+  const group = { key: encodeGroupId("list"), type: notes.name, epoch: 2 };
+  released.say({ kind: "vector", group, intent: "tell", vector: new VersionVector() });
+  await expect.poll(async () => (await b.readSuperseded("list", 1))?.value).toEqual({ title: "1" });
+  await released.leave();
 });

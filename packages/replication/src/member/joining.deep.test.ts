@@ -10,6 +10,8 @@ import { inspect } from "../inspect.ts";
 import { libp2pTransport } from "../libp2p/libp2p-transport.ts";
 import { type Pairing, pairing } from "../libp2p/pairing/pairing.ts";
 import { Grove, notes } from "../node/nodes.test-support.ts";
+import { openRole } from "../node/base-node.ts";
+import { saveFacts } from "../node/unsent-groups.ts";
 import type { Node } from "./node.ts";
 
 const listen = ["/ip4/127.0.0.1/tcp/0"];
@@ -214,5 +216,6 @@ test("a device remembers when it last heard from another, and counts on it until
   expect(paired?.lastContactAt).toSatisfy((at: number) => before <= at && at <= after);
   expect(await inspect(node)).toMatchObject([{ unsent: 0 }]);
   await devices.remove(laptop.node.id);
+  expect(saveFacts(openRole(node)).unsent).toHaveLength(1);
   expect(await inspect(node)).toMatchObject([{ unsent: 1 }]);
 });

@@ -122,6 +122,7 @@ export class MemberRole extends LocalRole {
       if (membership.known.ids.size < size && members.deletions.isDevice) {
         confirmed.doubtAll();
         for (const peer of this.driver.core.peers.values()) if (peer.isLasting) members.compare(peer);
+        queueMicrotask(() => this.driver.isStopped || this.driver.core.flush());
       }
       if (membership.refusal() !== undefined) dropClients(this.driver);
     };
@@ -130,6 +131,7 @@ export class MemberRole extends LocalRole {
     // A member cannot be forgotten before its link has ended.
     this.driver.subscriptions.peers.add((event) => event === "leave" && follow());
     if ("onDiscard" in roll) roll.onDiscard = () => outside.removed();
+    if ("onAdmit" in roll && members.deletions.isDevice) roll.onAdmit = () => this.waits.paired();
     if ("onJoin" in roll) {
       roll.onJoin = () => {
         outside.joining();

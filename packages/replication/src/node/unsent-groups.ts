@@ -21,6 +21,8 @@ export function saveFacts(role: Role): SaveFacts {
 class UnsentGroups {
   readonly #driver: Driver;
   readonly #candidates: Set<string>;
+  /** See `ConfirmedWrites.doubts`. */
+  #doubts = 0;
   /** When each group was last seen with unsent writes. */
   readonly #unsentAt = new Map<Group, number>();
 
@@ -62,6 +64,9 @@ class UnsentGroups {
 
   #unsent(): Group[] {
     const { core, serverLink } = this.#driver;
+    const doubts = core.role.confirmed?.doubts ?? 0;
+    if (doubts > this.#doubts) for (const key of core.groups.keys()) this.#candidates.add(key);
+    this.#doubts = doubts;
     for (const group of core.active) if (core.hasUnsent(group)) this.#candidates.add(group.key);
     for (const group of serverLink?.writes.noted() ?? []) this.#candidates.add(group.key);
     for (const key of serverLink?.writes.epochs.tombstones.keys() ?? []) this.#candidates.add(key);

@@ -1,6 +1,7 @@
 /**
  * Counts for each group how many of this member's own events a lasting member has confirmed, and stores that as a note of the group:
- * `uint epoch, uint events`. A node's writes follow each other, so the confirmed ones are its first.
+ * `uint epoch, uint events`. A node's writes follow each other, so the confirmed ones are its first. A second note has the epoch
+ * of a device's own deletion, until that is confirmed.
  *
  * A paired device stores each confirmation. A server stores them when it closes, and only while it is small: each note costs it a
  * write and slows its start, and its peers confirm whole domains again within seconds.
@@ -17,6 +18,7 @@ import type { Peer } from "../peers/peer.ts";
 import type { Ack, Vector } from "../wire/messages.ts";
 
 export const CONFIRMED_NOTE = "c";
+const OWED_NOTE = `${CONFIRMED_NOTE}d`;
 const SERVER_GROUPS_MAX = 10_000;
 const SERVER_ACTORS_MAX = 256;
 
@@ -28,8 +30,12 @@ export class ConfirmedWrites {
   readonly #counts = new Map<string, Count>();
   /** The keys of the groups that may have more own events than are confirmed. Listed when a peer first confirms something. */
   #open: Set<string> | undefined;
+  /** By group key, the epochs of unconfirmed deletions. */
+  readonly #owed = new Map<string, number>();
   readonly #unsaved = new Set<string>();
   #holder: "device" | "server" | undefined;
+  /** How often all confirmations have become void. */
+  doubts = 0;
 
   constructor(core: CoreEnvironment) {
     this.#core = core;
@@ -39,15 +45,28 @@ export class ConfirmedWrites {
   start(notes: readonly GroupNote[], isDevice: boolean): void {
     if (this.#core.selection.isPartial) return;
     this.#holder = isDevice ? "device" : "server";
-    for (const { id, bytes } of notes) {
-      const reader = bytes && new Reader(bytes);
-      if (reader !== undefined) this.#counts.set(encodeGroupId(id), [reader.uint(), reader.uint()]);
+    for (const { id, name, bytes = new Uint8Array() } of notes) {
+      const reader = new Reader(bytes);
+      if (name === OWED_NOTE) this.#owed.set(encodeGroupId(id), reader.uint());
+      else this.#counts.set(encodeGroupId(id), [reader.uint(), reader.uint()]);
     }
   }
 
   of({ key, epoch }: GroupView): number {
     const count = this.#counts.get(key);
     return count?.[0] === epoch ? count[1] : 0;
+  }
+
+  /** This node is about to delete a group. */
+  deleting({ key, epoch }: Group): void {
+    if (this.#holder !== "device") return;
+    this.#owed.set(key, epoch + 1);
+    this.#note(key, OWED_NOTE, [epoch + 1]);
+  }
+
+  /** False also for a deletion that was withdrawn. */
+  owesDeletion({ key, epoch }: Group): boolean {
+    return epoch >= (this.#owed.get(key) ?? Infinity);
   }
 
   /** The events of a group have changed. */
@@ -76,6 +95,7 @@ export class ConfirmedWrites {
       if (group !== undefined) unseen.doubt(group);
     }
     this.#open = undefined;
+    this.doubts++;
   }
 
   onVector(peer: Peer, { group: { key, epoch }, vector }: Vector): void {
@@ -91,7 +111,7 @@ export class ConfirmedWrites {
 
   /** A peer has the same digests in a section, from one hash to another, with some exceptions. */
   equal(peer: Peer, section: Section, except?: ReadonlySet<number>, from: number = 0, to: number = HASH_MAX): void {
-    const { groups, unseen } = this.#core;
+    const { groups } = this.#core;
     const { rows, domains } = groups.contents();
     const open = this.#openFor(peer);
     for (const key of open ?? []) {
@@ -102,7 +122,7 @@ export class ConfirmedWrites {
       }
       const group = groups.view(key);
       if (group?.hasJournalTail === true || group?.engine?.incarnation.hasUnpublished === true) continue;
-      if (row === undefined || group === undefined || unseen.ownBeyond(group.vector) === 0) open?.delete(key);
+      if (row === undefined || group === undefined || (group.isEmpty && group.epoch === 1)) open?.delete(key);
       // The digest that was compared lacks the writes that wait for their commit.
       else if (equalDigest(rows.digest(row), group.digest())) this.#confirm(group, 0);
     }
@@ -126,6 +146,7 @@ export class ConfirmedWrites {
   #confirm(group: GroupView, unconfirmed: number): void {
     const { key, epoch, vector } = group;
     if (unconfirmed === 0) this.#open?.delete(key);
+    if (this.#owed.delete(key)) this.#note(key, OWED_NOTE, undefined);
     if (this.#holder === "server" && vector.size > SERVER_ACTORS_MAX) return;
     const events = this.#core.unseen.ownBeyond(vector) - unconfirmed;
     if (events <= this.of(group)) return;
@@ -135,11 +156,15 @@ export class ConfirmedWrites {
   }
 
   #store(key: string, count: Count | undefined): void {
-    const writer = new Writer(16);
-    for (const number of count ?? []) writer.uint(number);
     if (count === undefined) this.#counts.delete(key);
     else this.#counts.set(key, count);
     this.#unsaved.delete(key);
-    this.#core.storage.note({ id: decodeGroupKey(key), name: CONFIRMED_NOTE, bytes: count && writer.take() });
+    this.#note(key, CONFIRMED_NOTE, count);
+  }
+
+  #note(key: string, name: string, numbers: readonly number[] | undefined): void {
+    const writer = new Writer(16);
+    for (const number of numbers ?? []) writer.uint(number);
+    this.#core.storage.note({ id: decodeGroupKey(key), name, bytes: numbers && writer.take() });
   }
 }

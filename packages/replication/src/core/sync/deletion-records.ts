@@ -16,7 +16,7 @@ import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import { readDeletions, writeDeletions } from "../wire/deletion-codec.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
-import type { DeletionRecord, Deletions, GroupRef, Vector } from "../wire/messages.ts";
+import type { DeletionRecord, Deletions, Events, GroupRef, State, Vector } from "../wire/messages.ts";
 
 export const DELETIONS_NOTE = "t";
 /** Beyond this, the oldest records of a group are dropped. A copy of their epochs then counts as unseen. */
@@ -82,12 +82,16 @@ export class DeletionRecords {
     if (group !== undefined) this.moved(group);
   }
 
-  onVector(peer: Peer, { group: ref, vector }: Vector): void {
-    const epoch = this.#isDevice || this.has(ref.key) ? (this.#core.groups.view(ref.key)?.epoch ?? 0) : ref.epoch;
+  /** Call it before a member's message about a group is handled. */
+  onMessage(peer: Peer, message: Events | State | Vector): void {
+    const { group: ref } = message;
+    if (!this.#isDevice && !this.has(ref.key)) return;
+    const epoch = this.#core.groups.view(ref.key)?.epoch ?? 1;
     if (ref.epoch < epoch) this.#told.get(peer)?.delete(ref.key);
-    // A device of an earlier release sends no record, but until its restart the vector.
-    const isDeletion = ref.epoch > epoch && ref.epoch % 2 === 0 && !spansRestore(epoch, ref.epoch);
-    if (isDeletion && this.#isDevice && vector.size > 0) this.adopt(ref, vector);
+    if (ref.epoch <= epoch || !this.#isDevice || spansRestore(epoch, ref.epoch)) return;
+    // A member of a release knows what was seen only until its restart. A needless copy is better than lost work.
+    const seen = message.kind === "vector" && ref.epoch % 2 === 0 ? message.vector : new VersionVector();
+    if (seen.size > 0 || !peer.features.has("deletions")) this.adopt(ref, seen);
   }
 
   #expect(key: string, records: readonly DeletionRecord[]): void {

@@ -33,6 +33,8 @@ export const FEATURES = [
   "leases",
   // A client's server knows `Events.after`, and the client knows `isUnconditional` in `access` and `levels`.
   "order",
+  // The member passes on the message `deletions`, so a deletion without one was made among servers.
+  "deletions",
 ] as const;
 
 export type Feature = (typeof FEATURES)[number];

@@ -99,6 +99,7 @@ export class AdmissionStore implements Admission {
       takeBack();
       return false;
     }
+    this.roll.onAdmit?.();
     this.roll.decided();
     return true;
   }

@@ -61,6 +61,7 @@ export class AdmissionRoll implements Roll {
   /** See `Transport.bans`. */
   onDiscard: (() => void) | undefined = undefined;
   onJoin: (() => void) | undefined = undefined;
+  onAdmit: (() => void) | undefined = undefined;
   /** Called when a member confirms that this device has left. */
   onLeft: (() => void) | undefined;
   /** The peers of a discarded roll. They are refused until they have an entry again, and no member is notified. */
