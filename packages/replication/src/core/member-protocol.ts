@@ -130,7 +130,7 @@ export class MemberProtocol implements CoreRole {
     };
     this.membership = this.#newMembership();
     const newcomer = (core.unseen.newcomer = new Newcomer(core, this.membership));
-    this.deletions = new DeletionRecords(core, nodeDigits(self));
+    this.deletions = new DeletionRecords(core, this.membership.known, nodeDigits(self));
     this.confirmed = new ConfirmedWrites(core);
     this.responder = new Responder(core, antiEntropy, environment.acknowledgements, hello, environment.random, {
       newcomer,

@@ -1,5 +1,5 @@
 // What a deletion spares, and what a member knows to be confirmed. The device worlds of the simulation combine these with faults.
-import { VersionVector } from "@coppice/crdt";
+import { type Actor, VersionVector } from "@coppice/crdt";
 import { yjsDoc } from "@coppice/crdt/yjs";
 import { type GroupId, encodeGroupId, memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
@@ -109,13 +109,17 @@ test("a device counts its deletion as unsent until another has it", async () => 
   expect(await inspect(await start("a"))).toEqual([]);
 });
 
-test("a deletion that a device of a release reports without its vector spares everything", async () => {
-  const { grove, stop, b } = await three("pairs");
-  await stop("a", "c");
-  const released = new Ghost(grove, "c");
-  await released.haunt("b");
-  const group = { key: encodeGroupId("list"), type: notes.name, epoch: 2 };
-  released.say({ kind: "vector", group, intent: "tell", vector: new VersionVector() });
-  await expect.poll(async () => (await b.readSuperseded("list", 1))?.value).toEqual({ title: "1" });
-  await released.leave();
-});
+test.for([false, true])(
+  "a deletion that a release passes on spares everything (with a vector: %s)",
+  async (hasVector) => {
+    const { grove, stop, b } = await three("pairs");
+    await stop("a", "c");
+    const released = new Ghost(grove, "c");
+    await released.haunt("b");
+    const group = { key: encodeGroupId("list"), type: notes.name, epoch: 2 };
+    const entries = Object.entries((hasVector && b.group("list")?.vector) || {}) as [Actor, number][];
+    released.say({ kind: "vector", group, intent: "tell", vector: new VersionVector(entries) });
+    await expect.poll(async () => (await b.readSuperseded("list", 1))?.value).toEqual({ title: "1" });
+    await released.leave();
+  },
+);

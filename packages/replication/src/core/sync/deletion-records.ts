@@ -12,6 +12,7 @@ import { type GroupNote, encodeGroupId } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
 import { spansRestore } from "../group/restored-epoch.ts";
 import { describeSeen, seenPart } from "../group/seen-events.ts";
+import type { KnownMembers } from "../membership/known-members.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
 import { readDeletions, writeDeletions } from "../wire/deletion-codec.ts";
@@ -26,6 +27,7 @@ const UNKNOWN_MAX = 4096;
 
 export class DeletionRecords {
   readonly #core: CoreEnvironment;
+  readonly #known: KnownMembers;
   readonly #self: string;
   /** By group key. */
   readonly #stored = new Map<string, Uint8Array>();
@@ -37,7 +39,8 @@ export class DeletionRecords {
   #isDevice = false;
 
   /** @param self this node's part of its actors */
-  constructor(core: CoreEnvironment, self: string) {
+  constructor(core: CoreEnvironment, known: KnownMembers, self: string) {
+    this.#known = known;
     this.#core = core;
     this.#self = self;
   }
@@ -89,9 +92,11 @@ export class DeletionRecords {
     const epoch = this.#core.groups.view(ref.key)?.epoch ?? 1;
     if (ref.epoch < epoch) this.#told.get(peer)?.delete(ref.key);
     if (ref.epoch <= epoch || !this.#isDevice || spansRestore(epoch, ref.epoch)) return;
-    // A member of a release knows what was seen only until its restart. A needless copy is better than lost work.
     const seen = message.kind === "vector" && ref.epoch % 2 === 0 ? message.vector : new VersionVector();
-    if (seen.size > 0 || !peer.features.has("deletions")) this.adopt(ref, seen);
+    if (peer.features.has("deletions")) return seen.size > 0 ? this.adopt(ref, seen) : undefined;
+    // A member of a release forgets the vector at its restart, and adds its own to that of another author. A needless copy is better
+    // than lost work.
+    this.adopt(ref, this.#known.ids.size > 1 ? undefined : seen);
   }
 
   #expect(key: string, records: readonly DeletionRecord[]): void {
