@@ -81,7 +81,8 @@ export const LAYERS = {
     "index.ts": ["*"],
   },
   server: {
-    ". admission auth automerge feeds members sealed tabs": [],
+    ". admission auth automerge feeds sealed tabs": [],
+    members: ["auth"],
     doctor: ["members"],
     "http/server": ["auth", "members", "http/api.ts"],
     "http/groups": ["http/server"],

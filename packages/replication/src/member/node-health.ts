@@ -1,10 +1,12 @@
 // The one list of what is wrong with a node. Readiness, metrics, commands and the dashboard only present it.
+import type { MemberProtocol } from "../core/member-protocol.ts";
 import type { Driver } from "../node/driver.ts";
 import type { PeerId } from "../transport.ts";
 import { type Condition, type ConditionKind, causeOf } from "./condition.ts";
+import type { Fleet } from "./fleet.ts";
 import { groupConditions } from "./group-conditions.ts";
 import { Losses } from "./losses.ts";
-import type { NodeServices } from "./node-services.ts";
+import type { StoredMembers } from "./stored-members.ts";
 
 const REVIEW_MS = 1000;
 const PROBE_MS_MAX = 5000;
@@ -19,17 +21,25 @@ export interface MissingMember {
   readonly name: string;
 }
 
+/** The part of `NodeServices` that this class reads. */
+interface HealthEnvironment {
+  readonly role: { readonly driver: Driver };
+  readonly members: MemberProtocol;
+  readonly fleet?: Fleet | undefined;
+  readonly stored: StoredMembers | undefined;
+}
+
 export class NodeHealth {
   readonly losses: Losses;
   readonly lagWatches: Set<LagWatch> = new Set();
-  readonly #services: NodeServices;
+  readonly #services: HealthEnvironment;
   readonly #driver: Driver;
   #missing: () => readonly MissingMember[] = () => this.#unreached();
   #probing: Promise<void> | undefined;
   #probeFailure: unknown;
   #isProbeLate = false;
 
-  constructor(services: NodeServices) {
+  constructor(services: HealthEnvironment) {
     this.#services = services;
     this.#driver = services.role.driver;
     this.losses = new Losses(this.#driver, services.members.membership, () => this.#missing().map(({ peer }) => peer));

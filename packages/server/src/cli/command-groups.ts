@@ -1,9 +1,21 @@
 import { type Command, Help } from "commander";
 
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
-  "Run:": ["start", "ready", "relay", "config"],
+  "Run:": ["start", "relay", "config"],
   "Read and write:": ["groups", "get", "watch", "add", "set", "remove", "do", "delete", "types"],
-  "Operate:": ["status", "doctor", "dashboard", "domains", "drain", "leave", "snapshot", "recover", "collect", "bench"],
+  "Operate:": [
+    "status",
+    "ready",
+    "doctor",
+    "dashboard",
+    "domains",
+    "drain",
+    "leave",
+    "snapshot",
+    "recover",
+    "collect",
+    "bench",
+  ],
   "Cluster and access:": ["members", "invite", "peers", "connect", "disconnect", "verify", "token", "network-key"],
   "Back up and repair:": ["backups", "backup", "restore", "export", "import", "check", "repair", "migrate"],
 };
