@@ -295,3 +295,23 @@ export interface WatchBody extends Partial<ValueBody> {
   readonly code?: string;
   readonly detail?: string;
 }
+
+/** A request of a batch, with either `write` or `read`. */
+export interface BatchRequest {
+  readonly group: string;
+  readonly write?: OperationsRequest;
+  readonly read?: {
+    readonly key?: string | readonly string[];
+    readonly consistency?: string;
+    readonly timeoutMs?: number;
+  };
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** A line of the response to a batch. */
+export interface BatchResult {
+  readonly index: number;
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: object;
+}

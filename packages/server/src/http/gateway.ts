@@ -33,7 +33,7 @@ import { addFleetGuard } from "./server/fleet-guard.ts";
 import { feedMetrics } from "./server/feed-metrics.ts";
 import { fleetMetrics } from "./server/fleet-metrics.ts";
 import { FleetServer } from "./server/fleet-server.ts";
-import { type GuardOptions, addGuard } from "./server/guard.ts";
+import { type BatchGuard, type GuardOptions, addGuard } from "./server/guard.ts";
 import { Metrics } from "./server/metrics.ts";
 import { TypeRegistry } from "./groups/operations.ts";
 import { collectOpenApi } from "./server/openapi.ts";
@@ -59,6 +59,8 @@ import { healthRoutes } from "./routes/health.ts";
 import { inviteRoutes } from "./routes/invites.ts";
 import { linkRoutes } from "./routes/link.ts";
 import { metricsRoutes } from "./routes/metrics.ts";
+import { batchRoute } from "./batches/route.ts";
+import { IdempotencyKeys } from "./groups/idempotency.ts";
 import { operationRoutes } from "./routes/operations.ts";
 import { peerRoutes } from "./routes/peers.ts";
 import { presenceRoutes } from "./routes/presence.ts";
@@ -299,11 +301,11 @@ export async function startGateway(options: GatewayOptions | ClientGatewayOption
   const hosts = new Set(options.allowHosts?.map((host) => comparedHost(scheme, host)));
   const origins = new Set(options.allowOrigins?.map(comparedOrigin));
   const guarding = { node: options.node, adminGroups, limits, scheme, hosts, origins } as const;
-  const { fleet, tokens, sessions } = await guard(app, guarding, given, ends.closed.signal, options.members);
+  const { fleet, tokens, sessions, batches } = await guard(app, guarding, given, ends.closed.signal, options.members);
   const context = routeContext(app, options, { fleet, ends, limits });
   listRefusedRequests(app, context);
   const readiness = addReadiness(app, options);
-  addRoutes(app, context, readiness, options);
+  addRoutes(app, context, readiness, batches, options);
   tokenRoutes(app, context, tokens);
   dashboardRoutes(app, context, options.notices);
   let url = "";
@@ -356,15 +358,20 @@ export async function guard(
   given: TokenStore,
   closed: AbortSignal,
   members?: Members,
-): Promise<{ readonly fleet: FleetServer | undefined; readonly tokens: Tokens; readonly sessions: SignIns }> {
+): Promise<{
+  readonly fleet: FleetServer | undefined;
+  readonly tokens: Tokens;
+  readonly sessions: SignIns;
+  readonly batches: BatchGuard;
+}> {
   const fleet = await FleetServer.open(options.node, given, closed);
   const cluster = members?.tokenExchange?.tokens;
   const tokens = fleet?.tokens ?? (cluster === undefined ? given : await memberTokens(given, cluster));
   const sessions = new BrowserSessions();
-  addGuard(app, { ...options, tokens, sessions, fleet });
+  const batches = addGuard(app, { ...options, tokens, sessions, fleet });
   if (fleet !== undefined) addFleetGuard(app, fleet, options.node);
   app.addHook("onClose", async () => fleet?.close());
-  return { fleet, tokens, sessions: fleet?.sessions ?? sessions };
+  return { fleet, tokens, sessions: fleet?.sessions ?? sessions, batches };
 }
 
 async function addDocumentRoutes(app: FastifyInstance, context: RouteContext, automergeDomain: string): Promise<void> {
@@ -397,8 +404,7 @@ function addReadiness(
   const readiness = new Readiness(node, readyWhen, members?.expectsPeers ?? true, members?.joining);
   app.addHook("onSend", ({ headers }, reply, _payload, done) => {
     if (headers["idempotency-key"] !== undefined) readiness.noteKeyedWrite();
-    // Proxies remove `Connection`, and browsers hide it.
-    if (readiness.isDraining) void reply.headers({ connection: "close", "node-draining": "true" });
+    readiness.announce(reply);
     done();
   });
   app.addHook("onClose", async () => readiness.catchUp.close());
@@ -411,6 +417,7 @@ function addRoutes(
   app: FastifyInstance,
   context: RouteContext,
   readiness: Readiness,
+  batches: BatchGuard,
   options: Omit<GatewayOptions, "tokens">,
 ): void {
   const hub = new WatchHub(context);
@@ -436,7 +443,9 @@ function addRoutes(
   typeRoutes(app, context);
   accountRoutes(app, context);
   domainRoutes(app, context);
-  operationRoutes(app, context);
+  const keys = new IdempotencyKeys(context.node);
+  operationRoutes(app, context, keys);
+  batchRoute(app, { ...context, guard: batches, keys, metrics, readiness, onError: options.onError });
   presenceRoutes(app, context);
   recoveryRoutes(app, context);
   garbageRoutes(app, context);

@@ -3,9 +3,9 @@ import { ReplicationError, extendSessionToken, mergeSessionTokens, sessionTokenC
 import { type GroupId, parseGroupId } from "@coppice/storage";
 import type { GroupStatus } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
-import type { FastifyReply } from "fastify";
 import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
+import type { Exchange } from "../server/exchange.ts";
 import { type HttpLimits, LIMITS } from "../server/limits.ts";
 import { type RouteContext, findGroup, withDeadline } from "./context.ts";
 
@@ -101,7 +101,7 @@ export class Consistency {
   }
 
   /** Adds to the answer what the session has seen by now. */
-  answer(reply: FastifyReply, token: () => string): void {
+  answer(reply: Pick<Exchange, "header">, token: () => string): void {
     answerSession(reply, this.#context.limits, this.#token, token);
   }
 }
@@ -123,15 +123,15 @@ const TOKENS_MAX = 16;
  * Responds with one token for `sent` and `token`, and with the number of groups that did not fit into it. The length is
  * limited because a proxy replaces a response whose headers overflow its buffer with 502, after the write was applied.
  */
-function answerSession(reply: FastifyReply, limits: HttpLimits, sent: string, token: () => string): void {
+function answerSession(reply: Pick<Exchange, "header">, limits: HttpLimits, sent: string, token: () => string): void {
   const { sessionTokenBytesMax = LIMITS.sessionTokenBytesMax.fallback } = limits;
   try {
     const { token: extended, dropped } = extendSessionToken(sent, token(), sessionTokenBytesMax);
-    if (extended !== undefined) void reply.header(SESSION_HEADER, extended);
-    if (dropped > 0) void reply.header(DROPPED_HEADER, dropped);
+    if (extended !== undefined) reply.header(SESSION_HEADER, extended);
+    if (dropped > 0) reply.header(DROPPED_HEADER, String(dropped));
   } catch (error) {
     // The group has too many concurrent writers for any token.
     if (!(error instanceof ReplicationError) || error.code !== "LIMIT_EXCEEDED") throw error;
-    void reply.header(DROPPED_HEADER, 1);
+    reply.header(DROPPED_HEADER, "1");
   }
 }

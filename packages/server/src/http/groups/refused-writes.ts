@@ -25,6 +25,12 @@ export function listFailedEdit(
   if (code === "UNSUPPORTED_VERSION" || code === "GROUP_RESTORED") listRefusal(context, grant, group, detail);
 }
 
+/** Lists a failed write if the gateway has refused it. */
+export function listRefusedWrite(context: RouteContext, grant: Grant, group: GroupId, error: unknown): void {
+  const { status, code, detail, applied } = toProblem(error);
+  if (status < 500 && code !== "WRITE_REFUSED" && applied !== true) listRefusal(context, grant, group, detail);
+}
+
 /** Call before the routes are added. A request without a valid credential or group id has no user or group to list. */
 export function listRefusedRequests(app: FastifyInstance, context: RouteContext): void {
   app.addHook("onError", (request, _reply, error, done) => {
@@ -33,11 +39,8 @@ export function listRefusedRequests(app: FastifyInstance, context: RouteContext)
     const isWrite =
       needs !== "nothing" && needs.scope === "write" && needs.over === "group" && !url.includes("/presence");
     const grant = request.grant as Grant | undefined;
-    const { status, code, detail, applied } = toProblem(error);
-    if (isWrite && grant !== undefined && status < 500 && code !== "WRITE_REFUSED" && applied !== true) {
-      const group = groupOf(request.params);
-      if (group !== undefined) listRefusal(context, grant, group, detail);
-    }
+    const group = isWrite ? groupOf(request.params) : undefined;
+    if (grant !== undefined && group !== undefined) listRefusedWrite(context, grant, group, error);
     done();
   });
 }

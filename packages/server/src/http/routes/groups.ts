@@ -1,7 +1,7 @@
 import { CompiledRules, type GroupListOptions, type GroupStatus } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
 import { decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId, parseGroupId } from "@coppice/storage";
-import type { FastifyInstance, FastifyReply } from "fastify";
+import type { FastifyInstance } from "fastify";
 import { type Grant, accessUnavailable } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import { type GroupBody, type GroupPageBody, type ValueBody, groupBody } from "../api.ts";
@@ -13,6 +13,7 @@ import {
   sessionHeadersSchema,
 } from "../groups/consistency.ts";
 import {
+  type AnyReplica,
   type RouteContext,
   conditionally,
   findGroup,
@@ -24,10 +25,13 @@ import { type ConditionHeaders, checkConditions, conditionHeaders, entityTag, is
 import { describeRows, listRows } from "../groups/fleet-listing.ts";
 import { listedFor } from "../groups/listed-ranges.ts";
 import { REVALIDATED } from "../server/caching.ts";
+import { type Exchange, exchangeOf } from "../server/exchange.ts";
+import { jsonBytes } from "../server/json-bytes.ts";
 import { exactObject, group, groupIdParams, numberInQuery, partialObject } from "../server/schemas.ts";
 import { toJson, writingJson } from "../groups/wire-json.ts";
 import { parseGroupPrefix } from "../../group-prefix.ts";
 
+export const VALUE_ROUTE = "/v1/groups/:id/value";
 const PAGE_DEFAULT = 100;
 const PAGE_MAX = 1000;
 
@@ -50,7 +54,7 @@ const pageSchema = exactObject({
   next: { type: ["string", "null"], description: "What to pass as `after` for the next page; null on the last" },
 });
 
-const valueSchema = exactObject({
+export const valueSchema: object = exactObject({
   id: { type: "string" },
   type: { type: "string" },
   digest: { type: "string" },
@@ -66,7 +70,7 @@ const listQuerySchema = partialObject({
   limit: numberInQuery(`Groups in a page, 1 to ${PAGE_MAX}, by default ${PAGE_DEFAULT}`),
 });
 
-const valueQuerySchema = partialObject({
+export const valueQuerySchema: { readonly properties: object } = partialObject({
   key: {
     anyOf: [{ type: "string" }, { type: "array", items: { type: "string" }, maxItems: 64 }],
     description: "The path into the value, key by key: `?key=words&key=the`",
@@ -185,8 +189,8 @@ async function deleteGroup(
 }
 
 function valueRoute(app: FastifyInstance, context: RouteContext): void {
-  app.get<{ Params: IdParams; Querystring: ValueQuery; Headers: SessionHeaders & { "if-none-match"?: string } }>(
-    "/v1/groups/:id/value",
+  app.get<{ Params: IdParams; Querystring: ValueQuery; Headers: SessionHeaders & ConditionHeaders }>(
+    VALUE_ROUTE,
     {
       config: { needs: { scope: "read", over: "group" } },
       schema: {
@@ -198,23 +202,38 @@ function valueRoute(app: FastifyInstance, context: RouteContext): void {
         response: { 200: valueSchema, 304: { type: "null" } },
       },
     },
-    async ({ params, query, headers, grant }, reply) => {
-      const consistency = new Consistency(context, headers, query);
-      const status = await consistency.find(params.id, grant);
-      return await withReplica(context, status, async (replica): Promise<ValueBody | FastifyReply> => {
-        grant.checkValid();
-        context.budgets?.work(grant.user);
-        consistency.answer(reply, () => replica.sessionToken());
-        const digest = replica.digest();
-        const tag = entityTag(digest);
-        void reply.headers({ ...REVALIDATED, etag: tag });
-        if (isKnown(headers["if-none-match"], tag)) return reply.code(304).send();
-        const value = writingJson(() => toJson(context.userWrites.valueAt(replica, [query.key ?? []].flat())));
-        writingJson(() => context.budgets?.sent(reply, value));
-        return { id: formatGroupId(status.id), type: status.type, digest, value };
-      });
+    async ({ params, query, headers }, reply) => {
+      const body = await readValue(context, params.id, query, headers, exchangeOf(reply, context.budgets));
+      void reply.headers(REVALIDATED);
+      return body ?? reply.code(304).send();
     },
   );
+}
+
+/** Performs a read that the guard has admitted. Resolves to undefined if the caller has the value already. */
+export async function readValue(
+  context: RouteContext,
+  text: string,
+  query: ValueQuery,
+  headers: SessionHeaders & ConditionHeaders,
+  exchange: Exchange,
+): Promise<ValueBody | undefined> {
+  const { grant } = exchange;
+  const consistency = new Consistency(context, headers, query);
+  const status = await consistency.find(text, grant);
+  const read = (replica: AnyReplica): ValueBody | undefined => {
+    grant.checkValid();
+    context.budgets?.work(grant.user);
+    consistency.answer(exchange, () => replica.sessionToken());
+    const digest = replica.digest();
+    const tag = entityTag(digest);
+    exchange.header("etag", tag);
+    if (isKnown(headers["if-none-match"], tag)) return undefined;
+    const value = writingJson(() => toJson(context.userWrites.valueAt(replica, [query.key ?? []].flat())));
+    writingJson(() => exchange.meter?.(jsonBytes(value)));
+    return { id: formatGroupId(status.id), type: status.type, digest, value };
+  };
+  return await withReplica(context, status, (replica) => exchange.whenRoom(() => read(replica)));
 }
 
 async function listGroups({ node, fleet }: RouteContext, query: ListQuery, grant: Grant): Promise<GroupPageBody> {

@@ -1,7 +1,7 @@
 import { type MutateOptions, ReplicationError } from "@coppice/replication";
 import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage";
 import type { AnyCrdtType } from "@coppice/crdt";
-import type { FastifyInstance, FastifyReply } from "fastify";
+import type { FastifyInstance } from "fastify";
 import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import type { OperationsBody, OperationsRequest } from "../api.ts";
@@ -19,11 +19,12 @@ import { compileOperations } from "../groups/operations.ts";
 import { type ConditionHeaders, checkConditions, conditionHeaders } from "../groups/etag.ts";
 import {
   type IdempotencyHeaders,
-  IdempotencyKeys,
+  type IdempotencyKeys,
   type KeyClaim,
   type Outcome,
   idempotencyHeaders,
 } from "../groups/idempotency.ts";
+import { type Exchange, exchangeOf } from "../server/exchange.ts";
 import { jsonBytes } from "../server/json-bytes.ts";
 import { RequestFailure, unacknowledged } from "../server/problem.ts";
 import { rateLimited } from "../server/rate-limited.ts";
@@ -37,6 +38,8 @@ const WAIT_MS_DEFAULT = 10_000;
 const GRACE_MS = 100;
 /** A receipt without its results. */
 const RECEIPT_BYTES = 150;
+/** Bounds the size of an event by that of its request. A short number in JSON can take nine bytes, and an event has metadata. */
+const EVENT_FACTOR = 3;
 const HOUR_MS = 3_600_000;
 
 type Headers = SessionHeaders & ConditionHeaders & IdempotencyHeaders;
@@ -45,7 +48,7 @@ type Answer = Outcome & Pick<OperationsBody, "value">;
 interface Author {
   readonly grant: Grant;
   readonly claim: KeyClaim | undefined;
-  readonly reply: FastifyReply;
+  readonly exchange: Exchange;
 }
 
 const ackSchema = {
@@ -106,6 +109,11 @@ const requestSchema = {
   },
 } as const;
 
+const headersSchema = {
+  type: "object",
+  properties: { ...sessionHeadersSchema.properties, ...conditionHeaders, ...idempotencyHeaders },
+} as const;
+
 const responseSchema = {
   type: "object",
   required: ["results", "digest"],
@@ -117,69 +125,84 @@ const responseSchema = {
   },
 } as const;
 
+export const OPERATIONS_ROUTE = "/v1/groups/:id/operations";
+
+export const operationsSchemas: Readonly<Record<"headers" | "body" | "response", { readonly properties: object }>> = {
+  headers: headersSchema,
+  body: requestSchema,
+  response: responseSchema,
+};
+
 /** Changing groups. */
-export function operationRoutes(app: FastifyInstance, context: RouteContext): void {
-  const keys = new IdempotencyKeys(context.node);
+export function operationRoutes(app: FastifyInstance, context: RouteContext, keys: IdempotencyKeys): void {
   app.post<{ Params: { readonly id: string }; Body: OperationsRequest; Headers: Headers }>(
-    "/v1/groups/:id/operations",
+    OPERATIONS_ROUTE,
     {
       config: { needs: { scope: "write", over: "group" } },
       schema: {
         summary: "Performs operations as one atomic event",
         tags: ["groups"],
         params: groupIdParams,
-        headers: {
-          type: "object",
-          properties: { ...sessionHeadersSchema.properties, ...conditionHeaders, ...idempotencyHeaders },
-        },
+        headers: headersSchema,
         body: requestSchema,
         response: { 200: responseSchema },
       },
     },
-    async ({ params, body, headers, grant }, reply) => {
-      const id = parseGroupId(params.id);
-      // Re-creating a group undoes a deletion. A token that may write may also delete.
-      if (body.recreate === true && grant.user !== undefined) await holdLevel(grant, "delete", id);
-      const consistency = new Consistency(context, headers, body);
-      const key = headers["idempotency-key"];
-      // Two users may choose the same key.
-      const owner = grant.user === undefined ? "" : `${grant.user.id}\n`;
-      const claim = key === undefined ? undefined : await keys.claim(id, owner + key, body.operations);
-      try {
-        const former = claim?.former;
-        // The former write may have been committed, or the group unloaded, while the request waited for its key.
-        if (claim !== undefined && (former !== undefined || context.node.group(id) === undefined))
-          await context.fleet?.find(id);
-        if (former === undefined) await consistency.reach(id, grant);
-        else void reply.header("idempotent-replayed", "true");
-        // Other writes merge with a group that arrives later.
-        const hasCondition = (headers["if-match"] ?? headers["if-none-match"]) !== undefined;
-        if (hasCondition || (body.type ?? context.domains.typeOf(id)) === undefined)
-          await consistency.confirmAbsence(id, grant);
-        const request = { ...body, timeoutMs: consistency.timeoutMs };
-        const { sessionToken, ...answer } =
-          former === undefined
-            ? await conditionally(
-                context,
-                id,
-                headers,
-                () => perform(context, id, request, headers, { grant, claim, reply }),
-                context.userWrites.isChecked(grant.user, id) ? "write" : undefined,
-              )
-            : await replay(context, keys, id, body, former);
-        // Most writes return nothing of the group, and need not wait for another poll.
-        if (answer.value !== undefined || answer.results.some((result) => (result ?? null) !== null))
-          await context.fleet?.checkAgain(grant).catch((error: unknown) => Promise.reject(unacknowledged(error)));
-        // A replay reads the value after its wait, and the right may have ended by then.
-        if (former !== undefined && !grant.isValid) throw new RequestFailure(grant.endReason, { applied: true });
-        if (former !== undefined) context.budgets?.sent(reply, answer);
-        if (sessionToken !== "") consistency.answer(reply, () => sessionToken);
-        return answer;
-      } finally {
-        claim?.release();
-      }
-    },
+    ({ params, body, headers }, reply) =>
+      writeOperations(context, keys, parseGroupId(params.id), body, headers, exchangeOf(reply, context.budgets)),
   );
+}
+
+/** Performs a write that the guard has admitted. */
+export async function writeOperations(
+  context: RouteContext,
+  keys: IdempotencyKeys,
+  id: GroupId,
+  body: OperationsRequest,
+  headers: Headers,
+  exchange: Exchange,
+): Promise<OperationsBody> {
+  const { grant } = exchange;
+  // Re-creating a group undoes a deletion. A token that may write may also delete.
+  if (body.recreate === true && grant.user !== undefined) await holdLevel(grant, "delete", id);
+  const consistency = new Consistency(context, headers, body);
+  const key = headers["idempotency-key"];
+  // Two users may choose the same key.
+  const owner = grant.user === undefined ? "" : `${grant.user.id}\n`;
+  const claim = key === undefined ? undefined : await keys.claim(id, owner + key, body.operations);
+  try {
+    const former = claim?.former;
+    // The former write may have been committed, or the group unloaded, while the request waited for its key.
+    if (claim !== undefined && (former !== undefined || context.node.group(id) === undefined))
+      await context.fleet?.find(id);
+    if (former === undefined) await consistency.reach(id, grant);
+    else exchange.header("idempotent-replayed", "true");
+    // Other writes merge with a group that arrives later.
+    const hasCondition = (headers["if-match"] ?? headers["if-none-match"]) !== undefined;
+    if (hasCondition || (body.type ?? context.domains.typeOf(id)) === undefined)
+      await consistency.confirmAbsence(id, grant);
+    const request = { ...body, timeoutMs: consistency.timeoutMs };
+    const { sessionToken, ...answer } =
+      former === undefined
+        ? await conditionally(
+            context,
+            id,
+            headers,
+            () => perform(context, id, request, headers, { grant, claim, exchange }),
+            context.userWrites.isChecked(grant.user, id) ? "write" : undefined,
+          )
+        : await replay(context, keys, id, body, former, exchange);
+    // Most writes return nothing of the group, and need not wait for another poll.
+    if (answer.value !== undefined || answer.results.some((result) => (result ?? null) !== null))
+      await context.fleet?.checkAgain(grant).catch((error: unknown) => Promise.reject(unacknowledged(error)));
+    // A replay reads the value after its wait, and the right may have ended by then.
+    if (former !== undefined && !grant.isValid) throw new RequestFailure(grant.endReason, { applied: true });
+    if (former !== undefined) exchange.meter?.(jsonBytes(answer));
+    if (sessionToken !== "") consistency.answer(exchange, () => sessionToken);
+    return answer;
+  } finally {
+    claim?.release();
+  }
 }
 
 /** Answers a repeated request once the former write is acknowledged as this one asks. Values are not kept: it gets the current one. */
@@ -189,6 +212,7 @@ async function replay(
   id: GroupId,
   request: OperationsRequest,
   { write, outcome }: NonNullable<KeyClaim["former"]>,
+  exchange: Exchange,
 ): Promise<Answer> {
   const group = context.node.group(id);
   const lacks = (): string => keys.node.lacksAfterRestore(id, outcome.sessionToken);
@@ -218,9 +242,10 @@ async function replay(
           "GROUP_DELETED",
           "a restore has dropped this write; to make it again, use a new key",
         );
-      return request.value === true
-        ? { ...outcome, digest: replica.digest(), value: toJson(context.userWrites.wholeValue(replica)) }
-        : outcome;
+      if (request.value !== true) return outcome;
+      return await exchange.whenRoom(() =>
+        withValue(context, replica, { ...outcome, digest: replica.digest() }, exchange),
+      );
     });
   } catch (error) {
     throw isDropped ? new RequestFailure(error, { applied: false }) : unacknowledged(error);
@@ -254,10 +279,10 @@ async function perform(
       return mutate(context, replica, run, request, signal, author);
     };
     try {
-      const review = context.userWrites.review(author.grant.user, eventBytesMax(author.reply), () => id);
+      const { exchange } = author;
+      const review = context.userWrites.review(author.grant.user, EVENT_FACTOR * exchange.bytes, () => id);
       if (review !== undefined) await review;
-      const bytes = Number(author.reply.request.headers["content-length"] ?? 0);
-      return await context.userWrites.withRoom(id, bytes, signal, change);
+      return await exchange.whenRoom(() => context.userWrites.withRoom(id, exchange.bytes, signal, change), signal);
     } catch (error) {
       // What was refused is no beginning. Should the storage take no deletion now, the group stays, empty.
       if (wasDeleted && replica.status.events === 0) await context.node.delete(id, { signal }).catch(() => {});
@@ -268,9 +293,10 @@ async function perform(
   });
 }
 
-/** An estimate from the size of the request. A short number in JSON can take nine bytes, and an event has metadata. */
-function eventBytesMax({ request }: FastifyReply): number {
-  return 3 * Number(request.headers["content-length"] ?? jsonBytes(request.body));
+function withValue({ userWrites }: RouteContext, replica: AnyReplica, outcome: Outcome, { meter }: Exchange): Answer {
+  const value = toJson(userWrites.wholeValue(replica));
+  meter?.(jsonBytes(outcome.results) + jsonBytes(value));
+  return { ...outcome, value };
 }
 
 async function mutate(
@@ -279,7 +305,7 @@ async function mutate(
   run: (mutator: unknown) => unknown[],
   request: OperationsRequest,
   signal: AbortSignal,
-  { grant: { user }, claim, reply }: Author,
+  { grant: { user }, claim, exchange }: Author,
 ): Promise<Answer> {
   const before = claim === undefined ? undefined : replica.digest();
   const write = context.userWrites.operate(user, replica, run, (prepared) =>
@@ -292,8 +318,7 @@ async function mutate(
   if (claim !== undefined && user !== undefined)
     context.userWrites.accounts?.keep(user, RECEIPT_BYTES + jsonBytes(write.result));
   try {
-    const value = request.value === true ? { value: toJson(context.userWrites.wholeValue(replica)) } : {};
-    context.budgets?.sent(reply, value);
+    const answer = request.value === true ? withValue(context, replica, outcome, exchange) : outcome;
     if (!hasChanged) {
       // A receipt must not survive a crash without the value that these operations have found.
       await replica.mutate(() => {}, { signal });
@@ -301,7 +326,7 @@ async function mutate(
       claim?.release();
     }
     await write;
-    return { ...outcome, ...value };
+    return answer;
   } catch (error) {
     // A fleet has rolled the write back. With a cause, the database has failed, and an earlier attempt may have stored it.
     const isRolledBack =
@@ -312,10 +337,9 @@ async function mutate(
 
 /** Limits the results of a user's operations, while these can still be rolled back. */
 function meterOf(
-  { budgets, userWrites }: RouteContext,
-  { grant: { user }, claim, reply }: Author,
+  { userWrites }: RouteContext,
+  { grant: { user }, claim, exchange: { meter } }: Author,
 ): ((bytes: number) => void) | undefined {
-  const meter = budgets?.meter(reply);
   if (claim === undefined || user === undefined) return meter;
   return (bytes) => {
     if (RECEIPT_BYTES + bytes > (userWrites.accounts?.keptRoom(user) ?? Infinity))

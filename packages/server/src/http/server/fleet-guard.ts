@@ -32,7 +32,7 @@ const REFUSED_WRITE = 422;
 
 /** Add it after the guard. Its hook runs once the body has arrived, since a group stays current only for a moment. */
 export function addFleetGuard(app: FastifyInstance, fleet: FleetServer, node: Node): void {
-  const hasChanged = new WeakMap<FastifyRequest, (status: number) => boolean>();
+  const needsCheck = new WeakMap<FastifyRequest, (status: number) => boolean>();
   // A balancer leaves open connections alone, also those of a server that is not ready.
   fleet.onInterrupted(() => app.websocketServer.clients.forEach((socket) => socket.close(RECONNECT, "STORAGE_FAILED")));
   app.addHook("preValidation", async (request) => {
@@ -41,11 +41,8 @@ export function addFleetGuard(app: FastifyInstance, fleet: FleetServer, node: No
     if ((request.grant as Grant | undefined) === undefined) return;
     const group = groupOf(request);
     const url = request.routeOptions.url ?? "";
-    if (UNDIGESTED.has(url)) hasChanged.set(request, () => true);
-    else if (group !== undefined) {
-      const digest = node.group(group)?.digest;
-      hasChanged.set(request, (status) => status === REFUSED_WRITE || node.group(group)?.digest !== digest);
-    }
+    if (UNDIGESTED.has(url)) needsCheck.set(request, (status) => showsContent(request.method, status));
+    else if (group !== undefined) needsCheck.set(request, mayShowNews(node, request.method, group));
     await (group === undefined ? fleet.tryToCatchUp() : fleet.find(group));
     request.grant.checkValid();
     if (request.is404 && /^\/v1\/members(?:[/?]|$)/.test(request.url))
@@ -55,28 +52,48 @@ export function addFleetGuard(app: FastifyInstance, fleet: FleetServer, node: No
     throw new ServerError("INVALID_REQUEST", `a fleet has no POST ${url}: ${reason}`);
   });
   app.addHook("onSend", (request, reply, payload, done) => {
-    // A write that has arrived during the request may follow a revocation that the request's poll was too early for.
-    if (hasChanged.get(request)?.(reply.statusCode) !== true || !showsContent(request, reply)) return done();
-    hasChanged.delete(request);
+    if (needsCheck.get(request)?.(reply.statusCode) !== true) return done();
+    needsCheck.delete(request);
     callbackify(checked)(fleet, reply, payload, done);
   });
 }
 
+/**
+ * Call it before a request looks its group up. The result tells whether a response may show a write that has arrived since. That write
+ * may follow a revocation that the request's poll was too early for.
+ */
+export function mayShowNews(node: Node, method: string, group: GroupId): (status: number) => boolean {
+  const digest = node.group(group)?.digest;
+  return (status) => showsContent(method, status) && (status === REFUSED_WRITE || node.group(group)?.digest !== digest);
+}
+
 /** The reason of a refusal can quote a group. A route that writes checks its own result, since it must report that it has written. */
-function showsContent({ method }: FastifyRequest, { statusCode }: FastifyReply): boolean {
-  return statusCode === 200 ? method !== "POST" : REFUSALS.has(statusCode);
+function showsContent(method: string, status: number): boolean {
+  return status === 200 ? method !== "POST" : REFUSALS.has(status);
+}
+
+/** Polls for revocations. Resolves to the problem that must replace the response, if any. */
+export async function problemAfterNews(
+  fleet: FleetServer,
+  grant: Grant,
+  response: () => ProblemDetails,
+): Promise<Problem | undefined> {
+  try {
+    await fleet.checkAgain(grant);
+    return undefined;
+  } catch (error) {
+    const { applied } = response();
+    return { ...toProblem(error), ...(applied !== undefined && { applied }) };
+  }
 }
 
 /** Returns a problem instead of throwing, because Fastify calls the error handler only once for a request. */
 async function checked(fleet: FleetServer, reply: FastifyReply, payload: unknown): Promise<unknown> {
-  try {
-    await fleet.checkAgain(reply.request.grant);
-    return payload;
-  } catch (error) {
-    const { applied }: ProblemDetails = reply.statusCode === 200 ? {} : (JSON.parse(String(payload)) as Problem);
-    for (const name of ["content-length", "etag", "session-token"]) void reply.removeHeader(name);
-    return describeProblem(reply, { ...toProblem(error), ...(applied !== undefined && { applied }) });
-  }
+  const response = (): ProblemDetails => (reply.statusCode === 200 ? {} : (JSON.parse(String(payload)) as Problem));
+  const problem = await problemAfterNews(fleet, reply.request.grant, response);
+  if (problem === undefined) return payload;
+  for (const name of ["content-length", "etag", "session-token"]) void reply.removeHeader(name);
+  return describeProblem(reply, problem);
 }
 
 /** The group that the path or the body names. The route itself reports an invalid id. */

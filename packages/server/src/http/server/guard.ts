@@ -20,7 +20,7 @@ import type { FleetServer } from "./fleet-server.ts";
 import type { HttpLimits } from "./limits.ts";
 import { RateLimiter, addressKey } from "../../rate-limiter.ts";
 import { isBehindTls } from "./proxies.ts";
-import { Users, holdLevel } from "./users.ts";
+import { type OnEnd, Users, holdLevel } from "./users.ts";
 import { checkRate } from "./rate-limited.ts";
 
 export interface GuardOptions {
@@ -54,6 +54,18 @@ export interface Need {
   readonly user?: "delete" | "any";
 }
 
+/** The guard's checks for each request of a batch that it has admitted. `GET` reads a group, and `POST` writes to it. */
+export interface BatchGuard {
+  /** Throws `RATE_LIMITED`. */
+  count(batch: FastifyRequest): void;
+  /** For a token. Throws `FORBIDDEN` and `TOKEN_REVOKED`. */
+  authorize(grant: Grant, method: "GET" | "POST", id: GroupId): void;
+  /** A user's grant ends with the right to its group, so each request gets its own. */
+  admitUser(batch: FastifyRequest, method: "GET" | "POST", id: GroupId, onEnd: OnEnd): Promise<Grant>;
+}
+
+type RequestRates = Readonly<Record<"ofAddress" | "ofToken", (request: FastifyRequest) => void>>;
+
 declare module "fastify" {
   interface FastifyContextConfig {
     /** Every route says what it needs; `nothing` means not even a token. */
@@ -85,25 +97,24 @@ const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD"]);
 const NEED_OF_NOTHING: Need = { scope: "read", over: "any", user: "any" };
 
 /** Puts the guard before every route of `app`, unknown ones included, and demands that each says what it needs. */
-export function addGuard(app: FastifyInstance, options: GuardOptions): void {
+export function addGuard(app: FastifyInstance, options: GuardOptions): BatchGuard {
   app.decorateRequest("grant");
   app.addHook("onRoute", checkDeclared);
   const { limits } = options;
-  const perAddress = new RateLimiter(limits.requestsPerSecondPerAddress, 1000);
-  const perToken = new RateLimiter(limits.requestsPerSecond, 1000);
+  const rates = requestRates(limits);
   const failures = new RateLimiter(limits.failuresPerMinute, 60_000);
   const hostWarnings = new RateLimiter(1, 60_000);
   const users = new Users(options.node);
   app.addHook("onClose", async () => users.close());
   const admit = (request: FastifyRequest, grant: Grant | undefined): void => {
     request.grant = grant ?? refuseToken(request, failures);
-    checkRate(perToken, request.grant.info.id, "requests with this token");
+    rates.ofToken(request);
   };
   const findSession = (secret?: string): Grant | undefined =>
     secret === undefined ? undefined : options.sessions.find(secret);
-  const admitUser = async (request: FastifyRequest, reply: FastifyReply, token: string, needs: Need): Promise<void> => {
-    admit(request, await users.identify(token, reply));
-    await authorizeUser(request, needs, options);
+  const admitUser = async (request: FastifyRequest, { raw }: FastifyReply, token: string, needs: Need) => {
+    admit(request, await users.identify(token, request, (fn) => raw.once("close", () => fn(raw.statusCode))));
+    await authorizeUser(request, needs, groupOf(request), options);
     checkForm(request);
   };
   /** Another server may just have issued the credential, or changed the rights of its user. */
@@ -116,12 +127,12 @@ export function addGuard(app: FastifyInstance, options: GuardOptions): void {
       return await admitUser(request, reply, token, needs);
     }
     admit(request, grant);
-    authorize(request, needs, options);
+    authorize(request.grant, needs, groupOf(request), options);
     checkForm(request);
   };
   app.addHook("onRequest", (request, reply, done) => {
     void reply.headers(NOT_CACHED);
-    checkRate(perAddress, addressKey(request.ip), "requests from this address");
+    rates.ofAddress(request);
     const { needs = NEED_OF_NOTHING, isProbe = false } = request.routeOptions.config;
     if (!isProbe) checkHost(request, options, hostWarnings);
     checkOrigin(request, reply, options);
@@ -145,7 +156,7 @@ export function addGuard(app: FastifyInstance, options: GuardOptions): void {
         return;
       }
       admit(request, grant);
-      authorize(request, needs, options);
+      authorize(request.grant, needs, groupOf(request), options);
     }
     checkForm(request);
     done();
@@ -155,6 +166,33 @@ export function addGuard(app: FastifyInstance, options: GuardOptions): void {
     (request.grant as Grant | undefined)?.checkValid();
     done();
   });
+  return batchGuard(options, users, rates);
+}
+
+function requestRates(limits: HttpLimits): RequestRates {
+  const perAddress = new RateLimiter(limits.requestsPerSecondPerAddress, 1000);
+  const perToken = new RateLimiter(limits.requestsPerSecond, 1000);
+  return {
+    ofAddress: ({ ip }) => checkRate(perAddress, addressKey(ip), "requests from this address"),
+    ofToken: ({ grant }) => checkRate(perToken, grant.info.id, "requests with this token"),
+  };
+}
+
+function batchGuard(options: GuardOptions, users: Users, rates: RequestRates): BatchGuard {
+  const needs = { GET: { scope: "read", over: "group" }, POST: { scope: "write", over: "group" } } as const;
+  return {
+    count(batch) {
+      rates.ofAddress(batch);
+      rates.ofToken(batch);
+    },
+    authorize: (grant, method, id) => authorize(grant, needs[method], () => id, options),
+    async admitUser(batch, method, id, onEnd) {
+      const grant = await users.identify(tokenOf(batch) ?? "", batch, onEnd);
+      if (grant === undefined) throw batch.grant.endReason;
+      await authorizeUser({ grant, method }, needs[method], () => id, options);
+      return grant;
+    },
+  };
 }
 
 function checkForm(request: FastifyRequest): void {
@@ -241,40 +279,39 @@ function sessionOf(request: FastifyRequest): string | undefined {
   return cookieOf(request);
 }
 
-function authorize(request: FastifyRequest, { scope, over }: Need, { adminGroups }: GuardOptions): void {
-  const { grant } = request;
+function authorize(grant: Grant, { scope, over }: Need, group: () => GroupId, { adminGroups }: GuardOptions): void {
   grant.require(scope);
   if (over === "node") grant.requireUnlimited();
   // A token for everything needs no look at the id, which the route reads anyhow.
-  if (over === "group" && !grant.isUnlimited) grant.require(scope, groupOf(request));
-  if (over === "group" && scope === "write" && isAmong(request, adminGroups)) grant.require("admin");
+  if (over === "group" && !grant.isUnlimited) grant.require(scope, group());
+  if (over === "group" && scope === "write" && isAmong(group, adminGroups)) grant.require("admin");
 }
 
 async function authorizeUser(
-  request: FastifyRequest,
-  needs: Need,
+  { grant, method }: Pick<FastifyRequest, "grant" | "method">,
+  { scope, over, user }: Need,
+  group: () => GroupId,
   { node, fleet, adminGroups }: GuardOptions,
 ): Promise<void> {
-  const { scope, over, user } = needs;
   if (user === "any") return;
   if (over !== "group" || scope === "admin") {
     throw new ServerError("FORBIDDEN", "wrong token: this needs one of the server's own, not the credential of a user");
   }
-  const group = groupOf(request);
-  await holdLevel(request.grant, user ?? scope, group);
+  const id = group();
+  await holdLevel(grant, user ?? scope, id);
   if (scope === "read") return;
-  if (isAmong(request, adminGroups)) request.grant.require("admin");
-  if (request.method !== "POST" || node.group(group) !== undefined) return;
-  await fleet?.find(group);
-  if (node.group(group) === undefined) request.grant.countNewGroup();
+  if (isAmong(group, adminGroups)) grant.require("admin");
+  if (method !== "POST" || node.group(id) !== undefined) return;
+  await fleet?.find(id);
+  if (node.group(id) === undefined) grant.countNewGroup();
 }
 
-function groupOf({ params }: FastifyRequest): GroupId {
-  return parseGroupId((params as { id: string }).id);
+function groupOf({ params }: FastifyRequest): () => GroupId {
+  return () => parseGroupId((params as { id: string }).id);
 }
 
-function isAmong(request: FastifyRequest, groups: readonly GroupId[]): boolean {
-  return groups.some((group) => encodeGroupId(group) === encodeGroupId(groupOf(request)));
+function isAmong(group: () => GroupId, groups: readonly GroupId[]): boolean {
+  return groups.some((each) => encodeGroupId(each) === encodeGroupId(group()));
 }
 
 function tokenOf(request: FastifyRequest): string | undefined {

@@ -14,6 +14,12 @@ export class Metrics {
   /** For further figures. */
   readonly registry: MetricsRegistry = promRegistry([this.#registry]);
   readonly #requests: Histogram<"method" | "route" | "status">;
+  /** The histogram has no series for a status before its first answer, so `rate` would miss that one. */
+  readonly #failures = new Counter({
+    name: "coppice_http_failures_total",
+    help: "Responses with a status of 500 or above, except to probes",
+    registers: [this.#registry],
+  });
 
   /** @param ofProcess whether to add those of the process: memory, CPU, event loop, garbage collection */
   constructor(node: Node, watchers: ConcurrencyLimit, ofProcess: boolean) {
@@ -47,20 +53,16 @@ export class Metrics {
       const end = certificateEnd(app);
       return end === undefined ? [] : [{ value: end.getTime() / 1000, labels: {} }];
     });
-    // The histogram has no series for a status before its first answer, so `rate` would miss that one.
-    const failures = new Counter({
-      name: "coppice_http_failures_total",
-      help: "Responses with a status of 500 or above, except to probes",
-      registers: [this.#registry],
-    });
-    app.addHook("onResponse", (request, reply, done) => {
-      if (reply.statusCode >= 500 && request.routeOptions.config.isProbe !== true) failures.inc();
-      // The pattern and not the path: ids are without end.
-      const route = request.routeOptions.url ?? "none";
-      const labels = { method: request.method, route, status: String(reply.statusCode) };
-      this.#requests.observe(labels, reply.elapsedTime / 1000);
+    app.addHook("onResponse", ({ method, routeOptions: { url = "none", config } }, reply, done) => {
+      this.answered(method, url, reply.statusCode, reply.elapsedTime, config.isProbe);
       done();
     });
+  }
+
+  /** @param route the pattern and not the path: ids are without end */
+  answered(method: string, route: string, status: number, ms: number, isProbe: boolean = false): void {
+    if (status >= 500 && !isProbe) this.#failures.inc();
+    this.#requests.observe({ method, route, status: String(status) }, ms / 1000);
   }
 
   get contentType(): string {

@@ -1,5 +1,6 @@
 import { type Node, ReplicationError } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
+import type { FastifyReply } from "fastify";
 import { ServerError } from "../../error.ts";
 import { CatchUpWatch, type Joining, type ReadyWhen } from "../../members/catch-up-watch.ts";
 
@@ -30,6 +31,11 @@ export class Readiness {
   /** Clients that repeat their writes count as load balancers do: told in time, none has to wait for the restart. */
   noteKeyedWrite(): void {
     this.#probedAtMs = performance.now();
+  }
+
+  /** Tells a client if it should use another node. Proxies remove `Connection`, and browsers hide it. */
+  announce(reply: FastifyReply): void {
+    if (this.isDraining) void reply.headers({ connection: "close", "node-draining": "true" });
   }
 
   /** Fails with the reason why not: `CLOSED`, `NOT_READY`, `STORAGE_FAILED`. */

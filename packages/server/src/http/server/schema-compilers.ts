@@ -1,11 +1,25 @@
 // What Fastify makes of the schemas of routes. By itself it compiles all of them before the server listens.
 import { Ajv, type ValidateFunction } from "ajv";
 import type { FastifySchemaCompiler, FastifyServerOptions } from "fastify";
+import { ServerError } from "../../error.ts";
+import { describeSchemaErrors } from "./schema-errors.ts";
+
+/** Without coercion and defaults: a number sent as a text, or a misspelt field, is a mistake to report and not to correct. */
+const OPTIONS = { meta: false, validateSchema: false } as const;
+
+/** A check that a route makes itself. It throws `INVALID_REQUEST`, and calls the value by `name`. */
+export function schemaCheck<Checked>(schema: object, name: string): (data: unknown) => Checked {
+  let validate: ValidateFunction<Checked> | undefined;
+  return (data) => {
+    validate ??= new Ajv(OPTIONS).compile<Checked>(schema);
+    if (validate(data)) return data;
+    throw new ServerError("INVALID_REQUEST", describeSchemaErrors(validate.errors ?? [], name));
+  };
+}
 
 /** Compiles each schema for its first request. Names of headers must be written in lower case. */
 function buildValidator(): FastifySchemaCompiler<object> {
-  // Without coercion and defaults: a number sent as a text, or a misspelt field, is a mistake to report and not to correct.
-  const ajv = new Ajv({ meta: false, validateSchema: false });
+  const ajv = new Ajv(OPTIONS);
   return ({ schema }) => {
     let validate: ValidateFunction | undefined;
     return (data) => (validate ??= ajv.compile(schema))(data) || { error: validate.errors ?? [] };

@@ -1,6 +1,8 @@
 /** Requests that do not match their schema, in words. */
 import type { FastifySchemaValidationError } from "fastify/types/schema.js";
 
+/** The pattern of a header's value within JSON. JSON can carry more than a header can, and a value must mean the same in both. */
+export const HEADER_VALUE = "^(?:[!-~](?:[ -~]*[!-~])?)?$";
 /** A pattern that a text of digits matches. */
 const WHOLE_NUMBER = /^\^\[[01]-9\]/;
 
@@ -24,5 +26,7 @@ function reasonOf({ keyword, params, message = "does not match" }: FastifySchema
   if (keyword === "enum")
     return `must be one of ${(params["allowedValues"] as string[]).map((value) => JSON.stringify(value)).join(", ")}`;
   if (keyword === "pattern" && WHOLE_NUMBER.test(String(params["pattern"]))) return "must be an integer";
+  if (keyword === "pattern" && params["pattern"] === HEADER_VALUE)
+    return "must be printable ASCII, without spaces at its ends";
   return message;
 }

@@ -78,17 +78,24 @@ export class UserBudgets {
    * Returns a function that takes the size of a response so far. It throws `LIMIT_EXCEEDED` if that is too large by itself,
    * and `RATE_LIMITED` if it is with the user's unread responses.
    */
-  meter(reply: FastifyReply): ((bytes: number) => void) | undefined {
+  meter(
+    reply: FastifyReply,
+    onEnd = (fn: () => void): void => this.#atEnd(reply, fn),
+  ): ((bytes: number) => void) | undefined {
     const user = reply.request.grant.user?.id;
     if (user === undefined) return undefined;
     const pool = this.#responses;
     let taken = 0;
+    const give = (): void => {
+      pool.give(user, taken);
+      taken = 0;
+    };
     return (bytes) => {
       if (bytes <= Math.max(taken, SMALL_BYTES)) return;
       this.checkSize(bytes);
       if (!pool.tryTake(user, bytes - taken, taken)) throw tooMuchAtOnce();
-      // Later in this tick, when `taken` is complete.
-      if (taken === 0) queueMicrotask(() => this.#atEnd(reply, () => pool.give(user, taken)));
+      // Later in this tick, so that the bytes add up even if the caller has left.
+      if (taken === 0) queueMicrotask(() => onEnd(give));
       taken = bytes;
     };
   }

@@ -2,7 +2,7 @@
 import { type AccessControl, type Level, type Node, type User, allows } from "@coppice/replication";
 import { type Accounts, type Fleet, NodeInternals } from "@coppice/replication/internal";
 import type { GroupId } from "@coppice/storage";
-import type { FastifyReply } from "fastify";
+import type { FastifyRequest } from "fastify";
 import { type Grant, accessUnavailable, forbidden } from "../../auth/grant.ts";
 import { UserGrant } from "../../auth/user-grant.ts";
 import { rateLimited } from "./rate-limited.ts";
@@ -11,12 +11,15 @@ import { rateLimited } from "./rate-limited.ts";
 const REPEATS_MAX = 3;
 const RETRY_MS = 5000;
 
+/** Registers a function that gets the status of a request when it has ended. */
+export type OnEnd = (fn: (status: number) => void) => void;
+
 /** The grants of the requests that are open, so that `recheckAccess` reaches them. */
 export class Users {
   readonly #access: AccessControl;
   readonly #accounts: Accounts | undefined;
   readonly #fleet: Fleet | undefined;
-  readonly #countNewGroup: (user: User, reply: FastifyReply) => void;
+  readonly #countNewGroup: (user: User, method: string, onEnd: OnEnd) => void;
   readonly #open = new Set<UserGrant>();
   #changes = 0;
   readonly close: () => void;
@@ -27,7 +30,7 @@ export class Users {
     this.#access = internals.access;
     this.#accounts = internals.userWrites.accounts;
     this.#fleet = internals.fleet;
-    this.#countNewGroup = (user, { request, raw }) => {
+    this.#countNewGroup = (user, method, onEnd) => {
       if (!take([{ user }], 1)) throw rateLimited("too many new groups of this user", waitMs);
       if (this.#accounts?.mayCreate(user) === false) {
         take([{ user }], -1);
@@ -35,8 +38,7 @@ export class Users {
         throw rateLimited(`${lack}; delete data or try again later`, RETRY_MS);
       }
       // A refused request has created nothing.
-      if (request.method === "POST")
-        raw.once("finish", () => raw.statusCode >= 400 && raw.statusCode < 500 && take([{ user }], -1));
+      if (method === "POST") onEnd((status) => status >= 400 && status < 500 && take([{ user }], -1));
     };
     const stopRechecks = this.#access.onRecheck((user, prefix) => {
       for (const grant of this.#open) if (user === "" || grant.user.id === user) grant.recheck(prefix);
@@ -62,8 +64,13 @@ export class Users {
   }
 
   /** A grant that lasts as long as the response; undefined for a refused credential. Rejects with `ACCESS_UNAVAILABLE`. */
-  async identify(credential: string, reply: FastifyReply, repeats: number = REPEATS_MAX): Promise<Grant | undefined> {
-    const { socket } = reply.request.raw;
+  async identify(
+    credential: string,
+    request: FastifyRequest,
+    onEnd: OnEnd,
+    repeats: number = REPEATS_MAX,
+  ): Promise<Grant | undefined> {
+    const { socket } = request.raw;
     const rechecked = new Set<string>();
     const stop = this.#access.onRecheck((id) => void rechecked.add(id));
     let user: User | undefined;
@@ -79,16 +86,16 @@ export class Users {
     if (this.#mayBeOutdated(user)) throw accessUnavailable();
     // The answer may predate a revocation, and a list of groups relies on its rules alone.
     const isStale = rechecked.has("") || rechecked.has(user.id);
-    if (isStale && repeats > 0) return await this.identify(credential, reply, repeats - 1);
+    if (isStale && repeats > 0) return await this.identify(credential, request, onEnd, repeats - 1);
     const grant: UserGrant = new UserGrant(credential, user, {
       access: this.#access,
       isConnected: () => !socket.destroyed,
       closed: () => void this.#open.delete(grant),
       changes: () => this.#changes,
-      countNewGroup: () => this.#countNewGroup(user, reply),
+      countNewGroup: () => this.#countNewGroup(user, request.method, onEnd),
     });
     this.#open.add(grant);
-    reply.raw.once("close", () => grant.close());
+    onEnd(() => grant.close());
     // Further rechecks are handled as for any open request, so that they cannot hold this one back.
     if (isStale || socket.destroyed) grant.recheck("");
     return grant;
