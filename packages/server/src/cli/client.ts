@@ -7,6 +7,7 @@ import { readTokenText } from "../auth/token-files.ts";
 import { type Endpoint, readEndpoint, tokenPath } from "../daemon/files.ts";
 import { describeForeignResponse, parseObject } from "../http-client/foreign-response.ts";
 import { readEvents } from "../http-client/event-stream.ts";
+import { type NodeFetchResponse, nodeFetch } from "../http-client/node-fetch.ts";
 import { CliError, EXIT, exitStatus } from "./failure.ts";
 import { leadsElsewhere } from "./own-endpoint.ts";
 
@@ -173,9 +174,7 @@ export class Client {
     // An earlier version may have the route without its events.
     if (response.headers.get("content-type")?.includes("json") === true)
       return parseObject(await this.#read(response)) as Body;
-    const { body: events } = response;
-    if (events === null) throw new CliError(EXIT.unreachable, "UNREACHABLE", "the node's response has no body");
-    for await (const { event, data } of readEvents(unlessLost(events))) {
+    for await (const { event, data } of readEvents(unlessLost(response.body))) {
       const parsed = JSON.parse(data) as unknown;
       if (event === "result") return parsed as Body;
       if (event === "error") throw this.#refused(response, data);
@@ -186,11 +185,11 @@ export class Client {
   }
 
   /** A response that goes on: the time limit is for its head only. */
-  async stream(path: string): Promise<Response> {
+  async stream(path: string): Promise<NodeFetchResponse> {
     return await this.#head("GET", path, undefined, "*/*");
   }
 
-  async #head(method: string, path: string, body: unknown, accept: string): Promise<Response> {
+  async #head(method: string, path: string, body: unknown, accept: string): Promise<NodeFetchResponse> {
     const controller = new AbortController();
     const { timeoutMs } = this.#connection;
     const timer = setTimeout(() => controller.abort(new DOMException("no answer", "TimeoutError")), timeoutMs);
@@ -202,13 +201,18 @@ export class Client {
   }
 
   /** The response once its head is there; one that is an error is thrown. */
-  async #fetch(method: string, path: string, body: unknown, signal: AbortSignal, accept = "*/*"): Promise<Response> {
+  async #fetch(
+    method: string,
+    path: string,
+    body: unknown,
+    signal: AbortSignal,
+    accept = "*/*",
+  ): Promise<NodeFetchResponse> {
     const { url, token, idempotencyKey } = this.#connection;
-    let response: Response;
+    let response: NodeFetchResponse;
     try {
-      response = await fetch(url + path, {
+      response = await nodeFetch(url + path, {
         method,
-        redirect: "error",
         signal,
         headers: {
           accept,
@@ -225,7 +229,7 @@ export class Client {
     return response;
   }
 
-  async #read(response: Response): Promise<string> {
+  async #read(response: NodeFetchResponse): Promise<string> {
     try {
       return await response.text();
     } catch (error) {
@@ -252,7 +256,7 @@ export class Client {
     return new CliError(EXIT.unreachable, "UNREACHABLE", `no node responds at ${url}; ${hint}`, options);
   }
 
-  #refused(response: Response, text: string): CliError {
+  #refused(response: NodeFetchResponse, text: string): CliError {
     const problem = parseProblem(text);
     if (problem === undefined) {
       const { code, detail } = describeForeignResponse(this.#connection.url, response.status);

@@ -153,10 +153,9 @@ async function exported(
   const loss = (await readConditions(client))?.find(({ damage }) => damage === "lost");
   const query = new URLSearchParams({ history: String(history), ...(prefix === undefined ? {} : { prefix }) });
   const { body, headers } = await client.stream(`/v1/export?${query.toString()}`);
-  if (body === null) throw new CliError(EXIT.unreachable, "UNREACHABLE", "the node's response has no body");
   return {
     chunks: unlessLost(body),
-    lack: headers.has("first-copy") ? FIRST_COPY : lackAfter(loss?.message, "doctor"),
+    lack: headers.get("first-copy") !== null ? FIRST_COPY : lackAfter(loss?.message, "doctor"),
     ...(prefix === undefined && { total: groups }),
   };
 }

@@ -1,12 +1,14 @@
 // A client of the HTTP API whose writes count once, whichever node restarts. It needs nothing but `fetch`.
-import { backoffMs, checkNames, warnOfNames, whenAborted, withTimeout } from "@coppice/storage/basics";
+import { backoffMs, checkNames, onAbort, warnOfNames, whenAborted, withTimeout } from "@coppice/storage/basics";
 import type { OperationsBody, OperationsRequest } from "../http/api.ts";
 import type { Problem } from "../http/server/problem.ts";
 import { ChangeStream } from "./change-stream.ts";
 import { HttpClientError, type WriteState } from "./error.ts";
-import { describeForeignResponse, parseObject } from "./foreign-response.ts";
+import { type FetchOptions, type FetchResponse, globalFetch } from "./fetch.ts";
+import { describeForeignResponse } from "./foreign-response.ts";
 import { LiveMap, type LiveMapEnvironment, type LiveMapOptions } from "./live-map.ts";
 import { NodeChoice, failureCode } from "./node-choice.ts";
+import { type GroupRequest, type Reply, Sender } from "./sender.ts";
 
 export interface HttpClientOptions {
   /**
@@ -18,6 +20,13 @@ export interface HttpClientOptions {
   readonly token: string | ((url: string) => string | Promise<string>);
   /** The timeout of a call including its retries, in milliseconds. Make it longer than a restart. Default 60 000. */
   readonly timeoutMs?: number;
+  /**
+   * Whether concurrent calls share requests. Each keeps its own result and retries, and a lone call is sent at once. This
+   * feature is a *preview*. Default false.
+   */
+  readonly batch?: boolean;
+  /** Sends the requests. In Node.js, {@link nodeFetch} takes less CPU time. Default: the global `fetch`. */
+  readonly fetch?: (url: string, options: FetchOptions) => Promise<FetchResponse>;
 }
 
 export interface HttpReadOptions {
@@ -52,18 +61,14 @@ export interface HttpReadResult {
   readonly sessionToken: string | undefined;
 }
 
-interface Call {
-  readonly path: string;
-  readonly headers: Readonly<Record<string, string>>;
-  /** Of a write. */
-  readonly body?: string;
+interface Call extends GroupRequest {
   readonly attemptMs: number;
   readonly state: WriteState;
 }
 
 interface Answer {
   readonly body: unknown;
-  readonly headers: Headers;
+  readonly headers: Reply["headers"];
 }
 
 interface Failure {
@@ -73,6 +78,8 @@ interface Failure {
   /** Whether another attempt may end otherwise, and how long to wait for it at least. */
   readonly isTransient: boolean;
   readonly pauseMs?: number;
+  /** See `Reply`. */
+  readonly isOfBatch?: boolean | undefined;
 }
 
 const TIMEOUT_MS_DEFAULT = 60_000;
@@ -84,7 +91,7 @@ const ANSWER_MS = 2000;
 const PAUSE_MS_FIRST = 10;
 const PAUSE_MS_MAX = 500;
 /** Failures before a byte of the request has left. */
-const NOT_SENT = new Set(["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "UND_ERR_CONNECT_TIMEOUT"]);
+const NOT_SENT = new Set(["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "UND_ERR_CONNECT_TIMEOUT", "CONNECT_TIMEOUT"]);
 const TRANSIENT = new Set([429, 503, 507]);
 /** A proxy's refusals of the request itself. After any other status, even 404 for a missing error page, the node may have it. */
 const NOT_FORWARDED = new Set([400, 413, 414, 429, 431]);
@@ -102,20 +109,24 @@ export class HttpClient {
   readonly #nodes: NodeChoice;
   readonly #token: HttpClientOptions["token"];
   readonly #timeoutMs: number;
+  readonly #sender: Sender;
   readonly #streams: ChangeStream[] = [];
 
   /** Use {@link createHttpClient}. */
   constructor(options: HttpClientOptions) {
-    checkNames("createHttpClient", options, ["urls", "token", "timeoutMs"]);
-    const { urls, token, timeoutMs = TIMEOUT_MS_DEFAULT } = options;
+    checkNames("createHttpClient", options, ["urls", "token", "timeoutMs", "batch", "fetch"]);
+    const { urls, token, timeoutMs = TIMEOUT_MS_DEFAULT, batch = false, fetch = globalFetch } = options;
     if (!Array.isArray(urls) || urls.length === 0) throw new TypeError("urls must list the URL of at least one node");
     if (typeof token !== "string" && typeof token !== "function")
       throw new TypeError("token must be a string or a function");
     if (!(timeoutMs > 0 && timeoutMs <= TIMEOUT_MS_MAX))
       throw new TypeError("timeoutMs must be above 0, and at most a day");
+    if (typeof batch !== "boolean") throw new TypeError("batch must be true or false");
+    if (typeof fetch !== "function") throw new TypeError("fetch must be a function, such as nodeFetch");
     this.#nodes = new NodeChoice(urls.map(checkUrl));
     this.#token = token;
     this.#timeoutMs = timeoutMs;
+    this.#sender = new Sender({ fetch, batches: batch, leave: (url) => this.#nodes.leave(url) });
   }
 
   /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */
@@ -130,15 +141,15 @@ export class HttpClient {
       warnOfNames("write", options, ["sessionToken", "idempotencyKey", "url", "signal"]);
     const { idempotencyKey = crypto.randomUUID(), url, signal } = options;
     const call: Call = {
-      path: pathOf(group, "operations"),
-      headers: { "content-type": "application/json", "idempotency-key": idempotencyKey, ...sessionHeader(options) },
-      body: JSON.stringify(request, refuseLossy),
+      group: checkGroup(group),
+      headers: { "idempotency-key": idempotencyKey, ...sessionHeader(options) },
+      write: JSON.stringify(request, refuseLossy),
       attemptMs: (request.timeoutMs ?? WAIT_MS_DEFAULT) + ANSWER_MS,
       state: { applied: url === undefined ? false : undefined, url: url && checkUrl(url), idempotencyKey },
     };
     const { body, headers } = await this.#call(call, signal);
     const sessionToken = headers.get("session-token") ?? undefined;
-    return { ...(body as OperationsBody), sessionToken, replayed: headers.has("idempotent-replayed") };
+    return { ...(body as OperationsBody), sessionToken, replayed: headers.get("idempotent-replayed") !== null };
   }
 
   /** The value of a group. */
@@ -147,12 +158,9 @@ export class HttpClient {
     if (!("digest" in options || "replayed" in options))
       warnOfNames("read", options, ["key", "sessionToken", "signal"]);
     const { signal, key = [] } = options;
-    const query = [key]
-      .flat()
-      .map((each) => `key=${encodeURIComponent(each)}`)
-      .join("&");
     const call: Call = {
-      path: pathOf(group, query === "" ? "value" : `value?${query}`),
+      group: checkGroup(group),
+      keys: [key].flat().map((each) => checkText(String(each))),
       headers: sessionHeader(options),
       attemptMs: WAIT_MS_DEFAULT + ANSWER_MS,
       state: { applied: false, url: undefined, idempotencyKey: undefined },
@@ -192,14 +200,18 @@ export class HttpClient {
     for (let retries = 0; !signal.aborted; retries++) {
       const url = state.url ?? (await this.#nodes.choose(signal));
       if (url !== undefined) {
-        const result = await withTimeout(call.attemptMs, late, [signal], (limit) => this.#attempt(url, call, limit));
+        const result = await this.#attempt(url, call, signal);
         if ("body" in result) return result;
         failure = result;
-        if (call.body !== undefined && failure.applied !== false) {
+        if (call.write !== undefined && failure.applied !== false) {
           state.url = url;
           if (state.applied !== true) state.applied = failure.applied;
         }
-        if (!failure.isTransient) break;
+        if (!failure.isTransient) {
+          if (failure.isOfBatch !== true) break;
+          call.isAlone = true;
+          continue;
+        }
         this.#nodes.leave(url);
       }
       await withTimeout(
@@ -212,46 +224,58 @@ export class HttpClient {
     return failure;
   }
 
-  async #attempt(url: string, { path, headers: own, body }: Call, signal: AbortSignal): Promise<Answer | Failure> {
-    let headers: Headers;
+  async #attempt(url: string, call: Call, signal: AbortSignal): Promise<Answer | Failure> {
+    const source = this.#token;
+    let token: string;
     try {
-      const token =
-        typeof this.#token === "string" ? this.#token : await Promise.race([this.#token(url), whenAborted(signal)]);
-      if (token === undefined) throw new Error("the function timed out");
-      headers = new Headers({ ...own, authorization: `Bearer ${token}` });
+      token = typeof source === "string" ? source : await askToken(() => source(url), call.attemptMs, signal);
+      token = checkHeader(token);
+      Object.values(call.headers).forEach(checkHeader);
     } catch (error) {
-      return {
-        code: "INVALID_OPTIONS",
-        detail: `no token or key to send: ${String(error)}`,
-        applied: false,
-        isTransient: false,
-      };
+      const detail = `no token or key to send: ${String(error)}`;
+      return { code: "INVALID_OPTIONS", detail, applied: false, isTransient: false };
     }
+    const { reply, cancel } = this.#sender.send(url, token, call);
+    const timer = setTimeout(() => cancel(late()), call.attemptMs);
+    const stop = onAbort(signal, () => cancel(signal.reason));
     try {
-      const write = body !== undefined && { method: "POST", body };
-      const response = await fetch(url + path, { ...write, headers, signal, redirect: "error" });
-      // The node is about to stop. Earlier versions only close the connection.
-      if (response.headers.has("node-draining") || response.headers.get("connection") === "close")
-        this.#nodes.leave(url);
-      const json = parseObject(await response.text());
-      return response.ok && json !== undefined
-        ? { body: json, headers: response.headers }
-        : failureOf(url, response, json ?? {});
+      const response = await reply;
+      const { status, headers, json, isOfBatch } = response;
+      if (isOk(status) && json !== undefined && isOfBatch !== true) return { body: json, headers };
+      return { ...failureOf(url, response, json ?? {}), isOfBatch };
     } catch (error) {
       const reason = failureCode(error);
       const applied = NOT_SENT.has(reason) ? false : undefined;
       return { code: "UNREACHABLE", detail: `${url} does not respond (${reason})`, applied, isTransient: true };
+    } finally {
+      clearTimeout(timer);
+      stop();
     }
   }
+}
+
+const isOk = (status: number): boolean => status >= 200 && status < 300;
+
+async function askToken(ask: () => string | Promise<string>, timeoutMs: number, signal: AbortSignal): Promise<string> {
+  const token = await withTimeout(timeoutMs, late, [signal], (limit) => Promise.race([ask(), whenAborted(limit)]));
+  if (token === undefined) throw new Error("the function timed out");
+  return token;
+}
+
+/** Returns a value as a header carries it: a token from a file may end with a line break. */
+function checkHeader(value: string): string {
+  const trimmed = String(value).trim();
+  if (/^[\t -~\x80-\xff]*$/.test(trimmed)) return trimmed;
+  throw new TypeError("it has a character that a header cannot carry");
 }
 
 function sessionHeader({ sessionToken }: HttpReadOptions): Record<string, string> {
   return sessionToken === undefined ? {} : { "session-token": sessionToken };
 }
 
-function proxyFailure(url: string, { status, ok, headers }: Response): Failure {
+function proxyFailure(url: string, { status, headers }: Reply): Failure {
   // An HTTP/1.0 proxy ends a body by closing the connection, so a truncated response of the node looks complete.
-  const isTruncated = ok && headers.get("content-type")?.includes("json") === true;
+  const isTruncated = isOk(status) && headers.get("content-type")?.includes("json") === true;
   return {
     ...describeForeignResponse(url, status),
     applied: NOT_FORWARDED.has(status) ? false : undefined,
@@ -262,7 +286,7 @@ function proxyFailure(url: string, { status, ok, headers }: Response): Failure {
 
 function failureOf(
   url: string,
-  response: Response,
+  response: Reply,
   { code, detail, applied, retryAfterSeconds = 0 }: Partial<Problem>,
 ): Failure {
   if (code === undefined || detail === undefined) return proxyFailure(url, response);
@@ -293,13 +317,15 @@ function refuseLossy(this: Readonly<Record<string, unknown>>, key: string, value
   return value;
 }
 
-function checkGroup(group: string): void {
+function checkGroup(group: string): string {
   if (typeof group !== "string") throw new TypeError('name a group by a string, such as "counter/views"');
+  return checkText(group);
 }
 
-function pathOf(group: string, rest: string): string {
-  checkGroup(group);
-  return `/v1/groups/${encodeURIComponent(group)}/${rest}`;
+/** Throws `URIError` for half of a surrogate pair, before anything is sent. */
+function checkText(text: string): string {
+  encodeURIComponent(text);
+  return text;
 }
 
 function checkUrl(url: string): string {

@@ -14,4 +14,6 @@ export {
   createHttpClient,
 } from "./http-client.ts";
 export type { OperationsRequest } from "../http/api.ts";
+export type { FetchOptions, FetchResponse } from "./fetch.ts";
+export { type NodeFetchResponse, nodeFetch } from "./node-fetch.ts";
 export type { LiveMap, LiveMapOptions } from "./live-map.ts";

@@ -141,6 +141,5 @@ async function open(
   else if (options.follow) query.set("follow", "true");
   const path = `${options.prefix === undefined ? groupPath(id, "/watch") : "/v1/watches"}?${query.toString()}`;
   const response = await aboutGroup(client, id, () => client.stream(path));
-  if (response.body === null) throw new CliError(EXIT.unreachable, "UNREACHABLE", "the node's response has no body");
   return response.body;
 }

@@ -1,0 +1,190 @@
+// Sends each attempt of a call to a node: alone, or in a batch with the attempts that are made at the same time.
+import { nextTurn } from "@coppice/storage/basics";
+import type { BatchResult } from "../http/api.ts";
+import { type Fetch, type FetchResponse, chunksOf } from "./fetch.ts";
+import { parseObject } from "./foreign-response.ts";
+
+/** A read or a write. */
+export interface GroupRequest {
+  readonly group: string;
+  /** The JSON of a write's body. */
+  readonly write?: string;
+  /** The path that a read selects. */
+  readonly keys?: readonly string[];
+  readonly headers: Readonly<Record<string, string>>;
+  /** Set once a batch with it was refused as a whole. */
+  isAlone?: boolean;
+}
+
+export interface Reply extends Pick<FetchResponse, "status" | "headers"> {
+  /** Undefined if the body is not a JSON object. */
+  readonly json: object | undefined;
+  /** Whether it is the response to the whole batch, which may have been refused because of another request. */
+  readonly isOfBatch?: boolean;
+}
+
+/** A request on its way. */
+export interface Sending {
+  /** Rejects if the connection fails. */
+  readonly reply: Promise<Reply>;
+  cancel(reason: unknown): void;
+}
+
+export interface SenderEnvironment {
+  readonly fetch: Fetch;
+  readonly batches: boolean;
+  /** The node is about to stop. */
+  leave(url: string): void;
+}
+
+interface Waiter {
+  readonly request: GroupRequest;
+  resolve(reply: Reply): void;
+  reject(error: unknown): void;
+}
+
+/** The attempts that share one HTTP request. */
+interface Batch {
+  readonly url: string;
+  readonly token: string;
+  /** Those that still want a reply. */
+  readonly waiters: Set<Waiter>;
+  readonly controller: AbortController;
+  length: number;
+}
+
+/** Small enough that the node works on one batch while the client fills the next. */
+const REQUESTS_MAX = 32;
+/** In characters of up to three bytes, so that a batch stays below the default limit of a node and of nginx. */
+const LENGTH_MAX = 256 * 1024;
+/** From an earlier version, or from a proxy that passes only certain paths. */
+const NO_ROUTE: ReadonlySet<number> = new Set([403, 404, 405]);
+/** Other values may change on their way as a header, but not in JSON, and a retry can take either way. */
+const PLAIN_VALUE = /^[!-~]*$/;
+
+export class Sender {
+  readonly #environment: SenderEnvironment;
+  /** The nodes that take no batches. An entry lasts until the node stops, as it does for an upgrade. */
+  readonly #withoutRoute = new Set<string>();
+  #filling: Batch | undefined;
+  #waiting = 0;
+
+  constructor(environment: SenderEnvironment) {
+    this.#environment = environment;
+  }
+
+  send(url: string, token: string, request: GroupRequest): Sending {
+    const batch = this.#batchFor(url, token, request);
+    let cancel: Sending["cancel"] = () => {};
+    const reply = new Promise<Reply>((resolve, reject) => {
+      const waiter = { request, resolve, reject };
+      batch.waiters.add(waiter);
+      this.#waiting++;
+      cancel = (reason) => {
+        this.#take(batch, waiter)?.reject(reason);
+        if (batch.waiters.size === 0) batch.controller.abort(reason);
+      };
+    });
+    return { reply, cancel };
+  }
+
+  #batchFor(url: string, token: string, request: GroupRequest): Batch {
+    const joins = this.#mayJoin(url, request);
+    const length = joins ? lengthOf(request) : 0;
+    const open = joins ? this.#filling : undefined;
+    const hasRoom = open !== undefined && open.waiters.size < REQUESTS_MAX && open.length + length <= LENGTH_MAX;
+    if (hasRoom && open.url === url && open.token === token && open.waiters.size > 0) {
+      open.length += length;
+      return open;
+    }
+    const batch: Batch = { url, token, length, waiters: new Set(), controller: new AbortController() };
+    if (joins) this.#filling = batch;
+    // A busy program makes its calls in many callbacks of one turn. A lone call waits for nothing.
+    void (joins && this.#waiting > 0 ? nextTurn() : Promise.resolve()).then(() => this.#send(batch));
+    return batch;
+  }
+
+  #mayJoin(url: string, { isAlone, headers }: GroupRequest): boolean {
+    if (!this.#environment.batches || isAlone === true || this.#withoutRoute.has(url)) return false;
+    return Object.values(headers).every((value) => typeof value === "string" && PLAIN_VALUE.test(value));
+  }
+
+  #take({ waiters }: Batch, waiter: Waiter | undefined): Waiter | undefined {
+    if (waiter === undefined || !waiters.delete(waiter)) return undefined;
+    this.#waiting--;
+    return waiter;
+  }
+
+  async #send(batch: Batch): Promise<void> {
+    if (this.#filling === batch) this.#filling = undefined;
+    const waiters = [...batch.waiters];
+    const [first] = waiters;
+    if (first === undefined) return;
+    const isOfBatch = waiters.length > 1;
+    try {
+      const response = await this.#fetch(batch, isOfBatch ? together(waiters) : alone(first.request));
+      const { status, headers } = response;
+      if (isOfBatch && response.ok && headers.get("content-type")?.includes("ndjson") === true)
+        return await this.#readResults(batch, waiters, response);
+      if (isOfBatch && NO_ROUTE.has(status)) this.#withoutRoute.add(batch.url);
+      const json = parseObject(await response.text());
+      for (const waiter of waiters) this.#take(batch, waiter)?.resolve({ status, headers, json, isOfBatch });
+    } catch (error) {
+      this.#withoutRoute.delete(batch.url);
+      for (const waiter of waiters) this.#take(batch, waiter)?.reject(error);
+    }
+  }
+
+  async #fetch({ url, token, controller }: Batch, { path, headers: own, body }: Message): Promise<FetchResponse> {
+    const { fetch, leave } = this.#environment;
+    const headers: Record<string, string> = { authorization: `Bearer ${token}` };
+    for (const [name, value] of Object.entries(own ?? {})) headers[name] = String(value).trim();
+    if (body !== undefined) headers["content-type"] = "application/json";
+    const write = body !== undefined && { method: "POST", body };
+    const response = await fetch(url + path, { ...write, headers, signal: controller.signal, redirect: "error" });
+    const isDraining = response.headers.get("node-draining") !== null;
+    if (isDraining) this.#withoutRoute.delete(url);
+    // Earlier versions only close the connection.
+    if (isDraining || response.headers.get("connection") === "close") leave(url);
+    return response;
+  }
+
+  async #readResults(batch: Batch, waiters: readonly Waiter[], response: FetchResponse): Promise<void> {
+    const decoder = new TextDecoder();
+    let rest = "";
+    for await (const chunk of chunksOf(response)) {
+      const lines = decoder.decode(chunk, { stream: true }).split("\n");
+      lines[0] = rest + lines[0];
+      rest = lines.pop() ?? "";
+      for (const line of lines) {
+        const { index, status, headers, body: json } = JSON.parse(line) as BatchResult;
+        this.#take(batch, waiters[index])?.resolve({ status, json, headers: { get: (name) => headers[name] ?? null } });
+      }
+    }
+    if (batch.waiters.size > 0) throw new Error("the response is incomplete");
+  }
+}
+
+interface Message {
+  readonly path: string;
+  readonly headers?: GroupRequest["headers"];
+  readonly body: string | undefined;
+}
+
+function alone({ group, write, keys = [], headers }: GroupRequest): Message {
+  const query = keys.map((key, index) => `${index === 0 ? "?" : "&"}key=${encodeURIComponent(key)}`).join("");
+  const route = write === undefined ? `value${query}` : "operations";
+  return { path: `/v1/groups/${encodeURIComponent(group)}/${route}`, headers, body: write };
+}
+
+function together(waiters: readonly Waiter[]): Message {
+  const requests = waiters.map(({ request: { group, write, keys, headers } }) => {
+    const action = write === undefined ? `"read":${JSON.stringify({ key: keys })}` : `"write":${write}`;
+    return `{"group":${JSON.stringify(group)},${action},"headers":${JSON.stringify(headers)}}`;
+  });
+  return { path: "/v1/batch", body: `{"requests":[${requests.join(",")}]}` };
+}
+
+function lengthOf({ group, write = "", keys = [], headers }: GroupRequest): number {
+  return [group, write, ...keys, ...Object.values(headers)].reduce((sum, { length }) => sum + length, 0);
+}
