@@ -110,4 +110,6 @@ export interface CoreOptions {
   readonly smallStateBytes?: number | undefined;
   /** How long a loaded group may go unused before it is unloaded. */
   readonly idleGraceMs: number;
+  /** See `IdleLimits`. */
+  readonly servedBytesMax?: number | undefined;
 }

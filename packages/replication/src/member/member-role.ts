@@ -21,6 +21,7 @@ import type { Link, PeerId, Transport } from "../transport.ts";
 import { WAIT_MS } from "../waiting.ts";
 import { AbsentGroups, PROBE_MS, whileSelected } from "./absent-groups.ts";
 import { dropClients, serveClients } from "./client-links.ts";
+import { replayInTurns } from "./replays.ts";
 import { KnownPeers, toDial } from "./known-peers.ts";
 import type { NodeServices } from "./node-services.ts";
 import { mayReclaim } from "./reclaiming.ts";
@@ -44,7 +45,12 @@ export class MemberRole extends LocalRole {
     const known = new KnownPeers();
     const linkUp = (link: Link): void => known.note(link);
     super(
-      new Driver(parts, { ...hooks, linkUp, mayReclaim: (id, from) => mayReclaim(services, id, from) }),
+      new Driver(parts, {
+        ...hooks,
+        linkUp,
+        replay: (driver, keys) => void replayInTurns(driver, keys),
+        mayReclaim: (id, from) => mayReclaim(services, id, from),
+      }),
       parts.pins,
       hooks,
     );

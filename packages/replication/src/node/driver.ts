@@ -64,6 +64,8 @@ export interface DriverHooks extends Pick<CoreOptions, "storesStates" | "unstore
   commit?(commit: GroupCommit, sync: boolean): Promise<void>;
   /** These replace the driver's own. */
   readonly effects?: Partial<Pick<CoreEffects, "checksums" | "rechecked" | "discovered" | "load">>;
+  /** Decides when to call `loadUnread`. Default: at once. */
+  replay?(driver: Driver, keys: readonly string[]): void;
   /** Reading a group took this long. */
   loaded?(ms: number): void;
   /** A frame of so many bytes is sent, or has arrived. */
@@ -153,6 +155,7 @@ export class Driver {
       groupSyncIntervalMs:
         options.groupPolicies.size === 0 ? undefined : (domain, key) => policyOf(options, domain, key).syncIntervalMs,
       idleGraceMs: options.idleGraceMs,
+      servedBytesMax: options.servedBytesMax,
     };
   }
 
@@ -288,9 +291,15 @@ export class Driver {
         if ((row.isJournalled && row.journalEnd === undefined) || row.degraded) first.push(row.key);
       }
     }
-    for (const key of first) {
+    if (this.#hooks.replay === undefined) this.loadUnread(first);
+    else this.#hooks.replay(this, first);
+  }
+
+  /** Begins to load those of the listed groups that still need it. */
+  loadUnread(keys: readonly string[]): void {
+    for (const key of keys) {
       const group = this.core.groups.get(key);
-      if (group?.phase === "stored") this.core.table.load(group);
+      if (group?.phase === "stored" && (group.hasJournalTail || group.isDegraded)) this.core.table.load(group);
     }
   }
 

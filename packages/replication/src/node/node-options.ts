@@ -196,6 +196,10 @@ export interface NodeOptions<Word extends string = never> {
   readonly snapshotIntervalMs?: number | false;
   /** How long a group without handles stays in memory, in milliseconds. Default 60 000. */
   readonly idleGraceMs?: number;
+  /** @internal See `IdleLimits`. */
+  readonly servedBytesMax?: number;
+  /** @internal A member replays no journal that nobody asks for until this has resolved. */
+  readonly replaysAfter?: Promise<unknown> | undefined;
   /** How often peers exchange heartbeats, in milliseconds. Default 1 000. */
   readonly heartbeatMs?: number;
   /** Overrides of {@link Limits}. Default: `DEFAULT_LIMITS`. */
@@ -241,6 +245,8 @@ export const COMMON_OPTIONS: OptionNames<Omit<NodeOptions, OfMembers>> = {
   syncIntervalMs: true,
   snapshotIntervalMs: true,
   idleGraceMs: true,
+  servedBytesMax: true,
+  replaysAfter: true,
   heartbeatMs: true,
   limits: true,
   logger: true,

@@ -57,6 +57,8 @@ export interface ResolvedNodeOptions {
   readonly peerExchange?: boolean | undefined;
   readonly syncIntervalMs: number;
   readonly idleGraceMs: number;
+  readonly servedBytesMax?: number | undefined;
+  readonly replaysAfter?: Promise<unknown> | undefined;
   readonly heartbeatMs: number;
   readonly limits: Limits;
   readonly logger: Logger;

@@ -114,6 +114,7 @@ export class GroupHost {
     this.environment = environment;
     this.#level = this.#keepsJournal() && environment.storageOf(group).buffered !== true ? "log" : "memory";
     group.handles++;
+    group.isServed = true;
   }
 
   #keepsJournal(): boolean {

@@ -256,6 +256,7 @@ export class ClientGate {
 
   /** Whether the group is loaded, or deleted. If not, the client's messages pass the gate again when it is. */
   #load(client: Client, group: Group): boolean {
+    group.isServed = true;
     if (group.phase === "stored" || (group.phase === "loading" && !client.loading.has(group))) {
       client.loading.add(group);
       this.#core.load(group, () => {

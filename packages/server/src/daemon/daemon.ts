@@ -46,7 +46,7 @@ import { keepPorts, withFormerPorts } from "./listen-ports.ts";
 import { Invites } from "../admission/invites.ts";
 import { type Membership, openMembership } from "./membership.ts";
 import type { Log } from "./log.ts";
-import { followRenewals, limitsOf, logFailures, logStopping, nodeLogger, policiesOf } from "./serving.ts";
+import { followRenewals, limitOptions, logFailures, logStopping, nodeLogger, policiesOf } from "./serving.ts";
 
 export interface DaemonOptions {
   /** The data directory. */
@@ -86,6 +86,8 @@ export interface DaemonOptions {
   readonly syncIntervalMs: number;
   /** Undefined: the default of the library. */
   readonly groupsMax: number | undefined;
+  readonly idleGraceMs: number;
+  readonly idleBytesMax: number | undefined;
   /** See `Limits.clientNewActorsPerMinuteMax`. */
   readonly newActorsMax?: number | undefined;
   /** The value of `COPPICE_TOKEN`. */
@@ -125,7 +127,19 @@ export async function runDaemon(options: DaemonOptions, log: Log, stop: AbortSig
     : undefined;
   const membership = await openMembership(options, log, tokenExchange);
   const listen = await withFormerPorts(options.data, options.listen);
-  const environment = { options: { ...options, listen }, access, feeds, types, storage, membership, notices };
+  const serving = new AbortController();
+  // The modules of an operator run during the start, and may wait for any group.
+  const replaysAfter = views.length === 0 && feeds === undefined ? whenAborted(serving.signal) : undefined;
+  const environment = {
+    options: { ...options, listen },
+    access,
+    feeds,
+    types,
+    storage,
+    membership,
+    notices,
+    replaysAfter,
+  };
   const node = await openNode(environment, log, stop).catch(async (error: unknown) => {
     await storage.close().catch(() => undefined);
     throw await namingHolder(options.data, error);
@@ -151,6 +165,7 @@ export async function runDaemon(options: DaemonOptions, log: Log, stop: AbortSig
     const unfollow = gateway === undefined ? undefined : followRenewals(http, gateway, log);
     try {
       announce(options, node, gateway, log);
+      serving.abort();
       await Promise.race([stop, lost.signal, members.left.signal].map(whenAborted));
       // No retry can help: a supervisor starts the node again, or the process that took over goes on.
       lost.signal.throwIfAborted();
@@ -217,10 +232,11 @@ interface NodeEnvironment {
   readonly membership: Membership;
   readonly feeds: DaemonFeeds | undefined;
   readonly notices: NoticeLog;
+  readonly replaysAfter: Promise<unknown> | undefined;
 }
 
 async function openNode(
-  { options, access, feeds, types, storage, membership, notices }: NodeEnvironment,
+  { options, access, feeds, types, storage, membership, notices, replaysAfter }: NodeEnvironment,
   log: Log,
   signal: AbortSignal,
 ): Promise<Node> {
@@ -256,7 +272,8 @@ async function openNode(
       ...(interest === undefined ? {} : { domains: interest }),
       snapshotIntervalMs,
       syncIntervalMs,
-      limits: limitsOf(options),
+      ...limitOptions(options),
+      replaysAfter,
       logger: nodeLogger(log),
       onNotice: (notice) => notices.add(notice),
     },

@@ -13,7 +13,7 @@ import { VERSION } from "../version.ts";
 import { loadFeeds } from "./feed-module.ts";
 import type { FleetOptions } from "./fleet-settings.ts";
 import type { Log } from "./log.ts";
-import { followRenewals, limitsOf, logFailures, logStopping, nodeLogger, policiesOf } from "./serving.ts";
+import { followRenewals, limitOptions, logFailures, logStopping, nodeLogger, policiesOf } from "./serving.ts";
 import { availableTypes, checkDomainTypes } from "./types.ts";
 import { loadViews } from "./view-modules.ts";
 
@@ -62,7 +62,7 @@ async function serve(options: FleetOptions, log: Log, stop: AbortSignal, onReady
       ...feeds?.nodeOptions,
       policies: policiesOf(domains),
       snapshotIntervalMs,
-      limits: limitsOf(options),
+      ...limitOptions(options),
       logger: nodeLogger(log),
       onNotice: (notice) => notices.add(notice),
     },

@@ -9,7 +9,15 @@ import { type Resolved, SETTINGS, type SettingName, settingsOf } from "./setting
 
 export interface FleetOptions extends Pick<
   DaemonOptions,
-  "domains" | "snapshotIntervalMs" | "groupsMax" | "newActorsMax" | "views" | "feeds" | "access"
+  | "domains"
+  | "snapshotIntervalMs"
+  | "idleGraceMs"
+  | "idleBytesMax"
+  | "groupsMax"
+  | "newActorsMax"
+  | "views"
+  | "feeds"
+  | "access"
 > {
   /** The connection string of PostgreSQL. */
   readonly fleet: string;
@@ -87,6 +95,8 @@ export async function fleetOptions(
     http,
     domains,
     snapshotIntervalMs,
+    idleGraceMs: settings.idleGrace * 1000,
+    idleBytesMax: settings.idleBytesMax,
     groupsMax,
     newActorsMax,
     views,

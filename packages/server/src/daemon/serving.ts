@@ -1,5 +1,6 @@
 // What a node with a data directory and a server of a fleet do alike as a service.
-import type { DomainPolicy, Limits, Logger } from "@coppice/replication";
+import { getHeapStatistics } from "node:v8";
+import type { DomainPolicy, Limits, Logger, NodeOptions } from "@coppice/replication";
 import type { Gateway } from "../http/gateway.ts";
 import type { TlsOptions } from "../http/server/app.ts";
 import type { AccessOptions } from "./access-settings.ts";
@@ -9,17 +10,31 @@ import type { HttpOptions } from "./http-settings.ts";
 import type { Log, LogLevel } from "./log.ts";
 
 export interface LimitSettings {
+  readonly idleBytesMax?: number | undefined;
   readonly groupsMax: number | undefined;
   readonly newActorsMax?: number | undefined;
   readonly access: AccessOptions | undefined;
 }
 
-export function limitsOf({ groupsMax, newActorsMax, access }: LimitSettings): Partial<Limits> {
+/** A loaded group takes several times its stored size. */
+const SERVED_PART_OF_HEAP = 1 / 8;
+
+/** A request holds its group only for a moment, so all data of a service counts as idle, however often it is read. */
+export function limitOptions(settings: LimitSettings & { readonly idleGraceMs: number }): Pick<NodeOptions, "idleGraceMs" | "limits" | "servedBytesMax"> {
+  const { idleGraceMs, idleBytesMax } = settings;
+  // Only on Node.js does a node notice that its heap is short.
+  const isByHeap = idleBytesMax === undefined && !("Bun" in globalThis || "Deno" in globalThis);
+  const servedBytesMax = isByHeap ? SERVED_PART_OF_HEAP * getHeapStatistics().heap_size_limit : 0;
+  return { idleGraceMs, limits: limitsOf(settings), servedBytesMax };
+}
+
+export function limitsOf({ idleBytesMax, groupsMax, newActorsMax, access }: LimitSettings): Partial<Limits> {
   const bytesMax = access?.budgets?.common.bytesMax;
   return {
     // For the bearers of share links, who get no budget from `identify`.
     ...(bytesMax !== undefined && { userBytesMax: Math.max(1, Math.min(bytesMax, Number.MAX_SAFE_INTEGER)) }),
     ...(newActorsMax !== undefined && { clientNewActorsPerMinuteMax: newActorsMax }),
+    ...(idleBytesMax !== undefined && { idleBytesMax }),
     ...(groupsMax !== undefined && { groupsMax }),
     ...(access?.groupBytesMax !== undefined && { userGroupBytesMax: access.groupBytesMax }),
   };

@@ -67,6 +67,8 @@ export interface Settings extends AccessSettings, BackupSettings, HttpSettings {
   /** Seconds, false for off. */
   readonly snapshotInterval: number | false;
   readonly syncInterval: number;
+  readonly idleGrace: number;
+  readonly idleBytesMax?: number;
   readonly groupsMax?: number;
   readonly newActorsMax?: number;
   readonly views: readonly string[];
@@ -236,6 +238,19 @@ export const SETTINGS: readonly Setting[] = [
     option: "--sync-interval <seconds>",
     description: "how often to compare contents with a peer",
     fallback: 5,
+  },
+  {
+    name: "idleGrace",
+    kind: "seconds",
+    option: "--idle-grace <seconds>",
+    description: "how long an unused group stays in memory, while the heap has room",
+    fallback: 3600,
+  },
+  {
+    name: "idleBytesMax",
+    kind: "count",
+    option: "--idle-bytes-max <n>",
+    description: "the stored size of the groups that stay in memory; default: an eighth of the heap, at least 64 MiB",
   },
   {
     name: "groupsMax",

@@ -243,8 +243,6 @@ export class GroupDirectory implements Groups {
     if (epoch > 1 || journalEnd !== undefined || knowsEvents(catalogued)) this.#count(row, meta.digest);
     if (hasJournalTail && epoch % 2 === 1) this.#rows.set(row, JOURNAL_TAIL, true);
     if (catalogued.degraded) this.#rows.set(row, DEGRADED, true);
-    // It is loaded next.
-    if (hasJournalTail) this.#awake.set(key, new Group(this.#rows, row, this.#domainOf(row).name, resting));
   }
 
   /** A group that was not known so far, with no events. */

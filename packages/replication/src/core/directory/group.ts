@@ -85,6 +85,8 @@ export class Group {
   handles = 0;
   /** When it was last used, in Unix milliseconds. */
   usedAt: number = NO_TIME;
+  /** Whether a caller, a client or a new write of a peer has used it since it was loaded. Joins, replays and checks do not count. */
+  isServed = false;
   #issued: Issued | undefined;
   #watchers = 0;
   #isWatchedClosely = false;

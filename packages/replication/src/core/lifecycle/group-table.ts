@@ -124,6 +124,8 @@ export class GroupTable {
   readonly #active = new Set<Group>();
   /** The groups that peers have added and that were not unloaded since, the oldest first; see `Housekeeping.unloadArrivals`. */
   readonly arrivals: Set<Group> = new Set();
+  /** The number of groups that the driver has yet to load in the background. */
+  plannedLoads = 0;
   readonly #queue: LoadQueue;
   #hasToldFull = false;
   #lastSerial = 0;
@@ -404,9 +406,9 @@ export class GroupTable {
     this.#environment.moved(group);
   }
 
-  /** Whether any group is being read or restored. */
+  /** Whether any group is being read or restored, or is about to be. */
   get isLoading(): boolean {
-    return this.#queue.isBusy || this.#restoring.size > 0;
+    return this.#queue.isBusy || this.#restoring.size > 0 || this.plannedLoads > 0;
   }
 
   #resume(group: Group): void {
@@ -627,6 +629,7 @@ export class GroupTable {
   unload(group: Group): void {
     this.#active.delete(group);
     this.arrivals.delete(group);
+    group.isServed = false;
     group.unload();
     this.#environment.moved(group);
   }

@@ -24,6 +24,7 @@ export interface HousekeepingOptions {
   now(): number;
   readonly limits: Limits;
   readonly idleGraceMs: number;
+  readonly servedBytesMax?: number | undefined;
   /** Of a group; undefined for no snapshots by time. */
   snapshotIntervalMs(domain: string, key: string): number | undefined;
   readonly groupSyncIntervalMs?: ((domain: string, key: string) => number | undefined) | undefined;
@@ -56,7 +57,8 @@ export class Housekeeping {
   /** Unloads unused groups, and lets the directory put unused objects to rest. */
   unloadIdle(): void {
     const { table } = this.#environment;
-    const limits = { graceMs: this.#options.idleGraceMs, bytesMax: this.#options.limits.idleBytesMax };
+    const { idleGraceMs: graceMs, servedBytesMax } = this.#options;
+    const limits = { graceMs, bytesMax: this.#options.limits.idleBytesMax, servedBytesMax };
     for (const group of idleGroups(table.active, this.#options.now(), limits, (idle) => this.#canUnload(idle)))
       this.#unload(group, false);
     table.groups.rest();

@@ -9,13 +9,15 @@ export interface IdleLimits {
   readonly graceMs: number;
   /** Above this many bytes of unused groups, about, the longest unused go earlier. */
   readonly bytesMax: number;
+  /** A higher limit for all unused groups together. `bytesMax` then bounds only those that are not served, or lie outside the heap. */
+  readonly servedBytesMax?: number | undefined;
 }
 
 /** The loaded groups that should be unloaded now, the longest unused first. Notes the use of those that are open. */
 export function idleGroups(
   active: Iterable<Group>,
   now: number,
-  { graceMs, bytesMax }: IdleLimits,
+  { graceMs, bytesMax, servedBytesMax = 0 }: IdleLimits,
   canUnload: (group: Group) => boolean,
 ): Group[] {
   const unused: Group[] = [];
@@ -23,14 +25,33 @@ export function idleGroups(
     if (group.handles > 0 || group.watchers > 0) group.usedAt = now;
     else unused.push(group);
   }
+  const excess = (groups: readonly Group[], roomBytes: number): Group[] =>
+    leaving(groups, now, { graceMs, bytesMax }, roomBytes, canUnload);
+  if (servedBytesMax <= bytesMax) return excess(unused, bytesMax);
+  const others = unused.filter(
+    ({ isServed, engine }) => !isServed || (engine?.type.memoryBytes?.(engine.state) ?? 0) > 0,
+  );
+  const first = new Set(excess(others, bytesMax));
+  const rest = unused.filter((group) => !first.has(group));
+  return [...first, ...excess(rest, servedBytesMax)];
+}
+
+/** The groups whose time is over, and then the longest unused ones until the others fit into `roomBytes`. */
+function leaving(
+  unused: readonly Group[],
+  now: number,
+  { graceMs, bytesMax }: IdleLimits,
+  roomBytes: number,
+  canUnload: (group: Group) => boolean,
+): Group[] {
   // Mostly all fit, and only the few whose time is over need a closer look.
   const candidates =
-    totalBytes(unused, bytesMax) > bytesMax ? unused : unused.filter(({ usedAt }) => now - usedAt >= graceMs);
+    totalBytes(unused, bytesMax) > roomBytes ? unused : unused.filter(({ usedAt }) => now - usedAt >= graceMs);
   const idle = candidates.filter(canUnload);
   let bytes = totalBytes(idle, bytesMax);
   idle.sort((a, b) => a.usedAt - b.usedAt);
   const over = idle.findIndex((group) => {
-    if (now - group.usedAt < graceMs && bytes <= bytesMax) return true;
+    if (now - group.usedAt < graceMs && bytes <= roomBytes) return true;
     bytes -= bytesOf(group, bytesMax);
     return false;
   });

@@ -59,6 +59,7 @@ export class Gossip {
     this.#core.watch.received(group, run.bytes.length);
     if (isNew) peer.counts.events += run.count;
     if (isNew && message.repaired) this.#antiEntropy.learnt(group, peer);
+    if (isNew && !message.repaired) group.isServed = true;
     if (!isNew) this.onKnown?.(peer, engine, run);
     if (hasGap) this.#antiEntropy.request(peer, group);
     if (message.wants !== "nothing") this.#confirmations()?.answer(peer, group, run, message.wants === "durable");

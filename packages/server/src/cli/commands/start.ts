@@ -160,6 +160,8 @@ export async function daemonOptions(settings: Settings): Promise<DaemonOptions> 
     durability: settings.durability,
     snapshotIntervalMs: snapshotInterval === false ? false : snapshotInterval * 1000,
     syncIntervalMs: settings.syncInterval * 1000,
+    idleGraceMs: settings.idleGrace * 1000,
+    idleBytesMax: settings.idleBytesMax,
     groupsMax: settings.groupsMax,
     newActorsMax: settings.newActorsMax,
     adminToken: adminToken(),
