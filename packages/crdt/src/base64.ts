@@ -5,7 +5,9 @@ const CHARS_MAX = 8192;
 export function toBase64(bytes: Uint8Array): string {
   let text = "";
   for (let at = 0; at < bytes.length; at += CHARS_MAX) {
-    text += String.fromCharCode(...bytes.subarray(at, at + CHARS_MAX));
+    // A view of a short array allocates a buffer, and a spread iterates.
+    const part = bytes.length > CHARS_MAX ? bytes.subarray(at, at + CHARS_MAX) : bytes;
+    text += Reflect.apply(String.fromCharCode, undefined, part) as string;
   }
   return btoa(text);
 }

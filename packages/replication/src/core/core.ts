@@ -422,7 +422,7 @@ export class Core {
     // Only tests leave the event out.
     const issued = event ?? group.engine?.issued;
     if (issued === undefined) throw new TypeError("nothing was written");
-    return this.#sync.acknowledgements.expect(group, { ...issued, ...level }, done);
+    return this.#sync.acknowledgements.expect(group, { actor: issued.actor, seq: issued.seq, ...level }, done);
   }
 
   /** Waits for peers to have any event and all before it; see `Acknowledgements.expectPast`. */

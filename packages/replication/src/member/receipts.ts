@@ -76,7 +76,7 @@ export class Receipts {
     const issued = engine?.issued;
     if (group === undefined || engine === undefined || issued === undefined) throw new TypeError("nothing was written");
     const waiting = this.#waiting.get(group.key) ?? new Map<string, WaitingReceipt>();
-    const body = encode({ answer, event: { ...issued, epoch: group.epoch } });
+    const body = encode({ answer, event: { actor: issued.actor, seq: issued.seq, epoch: group.epoch } });
     const { pipeline } = this.#core;
     const ticket = pipeline.ticket(false);
     const isRefused = (): boolean => pipeline.refusalOf?.(engine, [issued]) !== undefined;

@@ -335,7 +335,7 @@ export class GroupHost {
   /** Which peers a level waits for. Throws `ACK_UNAVAILABLE`, or `NO_MEMBERSHIP` where it needs a roster. */
   #peerLevel({ replicas, durable = false }: Exclude<AckLevel, string>): PeerAckLevel {
     const quorum = quorumOf(this.environment, this.#group, replicas);
-    if (quorum !== undefined) return { ...quorum, durable };
+    if (quorum !== undefined) return { durable, ...quorum };
     const message = 'ack: { replicas } must be a positive integer, "majority" or "all"';
     throw new ReplicationError("ACK_UNAVAILABLE", message);
   }

@@ -20,7 +20,9 @@ export interface LimitSettings {
 const SERVED_PART_OF_HEAP = 1 / 8;
 
 /** A request holds its group only for a moment, so all data of a service counts as idle, however often it is read. */
-export function limitOptions(settings: LimitSettings & { readonly idleGraceMs: number }): Pick<NodeOptions, "idleGraceMs" | "limits" | "servedBytesMax"> {
+export function limitOptions(
+  settings: LimitSettings & { readonly idleGraceMs: number },
+): Pick<NodeOptions, "idleGraceMs" | "limits" | "servedBytesMax"> {
   const { idleGraceMs, idleBytesMax } = settings;
   // Only on Node.js does a node notice that its heap is short.
   const isByHeap = idleBytesMax === undefined && !("Bun" in globalThis || "Deno" in globalThis);

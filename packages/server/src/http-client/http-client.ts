@@ -2,6 +2,7 @@
 import { backoffMs, checkNames, onAbort, warnOfNames, whenAborted, withTimeout } from "@coppice/storage/basics";
 import type { OperationsBody, OperationsRequest } from "../http/api.ts";
 import type { Problem } from "../http/server/problem.ts";
+import { withSharedTimeout } from "../shared-timeout.ts";
 import { ChangeStream } from "./change-stream.ts";
 import { HttpClientError, type WriteState } from "./error.ts";
 import { type FetchOptions, type FetchResponse, globalFetch } from "./fetch.ts";
@@ -149,7 +150,10 @@ export class HttpClient {
     };
     const { body, headers } = await this.#call(call, signal);
     const sessionToken = headers.get("session-token") ?? undefined;
-    return { ...(body as OperationsBody), sessionToken, replayed: headers.get("idempotent-replayed") !== null };
+    return Object.assign(body as OperationsBody, {
+      sessionToken,
+      replayed: headers.get("idempotent-replayed") !== null,
+    });
   }
 
   /** The value of a group. */
@@ -185,7 +189,7 @@ export class HttpClient {
   }
 
   async #call(call: Call, given: AbortSignal | undefined): Promise<Answer> {
-    const result = await withTimeout(this.#timeoutMs, late, [given], (signal) => this.#repeat(call, signal));
+    const result = await withSharedTimeout(this.#timeoutMs, late, given, (signal) => this.#repeat(call, signal));
     if (result !== undefined && "body" in result) return result;
     if (given?.aborted === true)
       throw new HttpClientError("ABORTED", "the call was aborted", call.state, { cause: given.reason });

@@ -76,10 +76,11 @@ export class Acknowledgements {
     write: PeerAckLevel & Dot & Pick<Waiting, "isPast">,
     done: (refusal?: Error) => void,
   ): AckHandle & { readonly waiting: Waiting } {
+    // In V8, an object that begins with a spread and then gains fields is many times slower to build and to read.
     const waiting: Waiting = {
+      former: group.vector,
       ...write,
       epoch: group.epoch,
-      former: group.vector,
       answered: new Set(),
       undurable: new Set(),
       done,

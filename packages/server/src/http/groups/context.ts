@@ -2,8 +2,8 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage";
 import { type GroupStatus, type Node, type Replica, ReplicationError } from "@coppice/replication";
 import type { UserWrites } from "@coppice/replication/internal";
-import { withTimeout } from "@coppice/storage/basics";
 import type { Members } from "../../members/members.ts";
+import { withSharedTimeout } from "../../shared-timeout.ts";
 import type { DomainRegistry } from "./domains.ts";
 import type { ConditionHeaders } from "./etag.ts";
 import type { UserBudgets } from "../server/user-budgets.ts";
@@ -76,15 +76,15 @@ export function conditionally<R>(
 }
 
 /** Runs a wait that ends when a closing server waits no longer, or the time is over: then with `TIMEOUT`. */
-export async function withDeadline<R>(
+export function withDeadline<R>(
   context: RouteContext,
   waitMs: number,
   wait: (signal: AbortSignal) => PromiseLike<R>,
 ): Promise<R> {
-  const limitMs = Math.min(waitMs, context.waitMsMax);
-  const late = (): Error => new ReplicationError("TIMEOUT", `it took more than ${limitMs} ms`);
-  return await withTimeout(limitMs, late, [context.closed], wait);
+  return withSharedTimeout(Math.min(waitMs, context.waitMsMax), late, context.closed, wait);
 }
+
+const late = (limitMs: number): Error => new ReplicationError("TIMEOUT", `it took more than ${limitMs} ms`);
 
 /** The error for a group that is not stored here. */
 export function unknownGroup(id: GroupId): ReplicationError {

@@ -2,7 +2,7 @@
 import { type FormerWrite, type Node, ReplicationError } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { ServerError } from "../../error.ts";
 import { RequestFailure } from "../server/problem.ts";
 
@@ -116,7 +116,7 @@ function outcomeOf({ answer }: FormerWrite, request: string): Outcome {
 
 /** Six bits a character. */
 function hashOf(text: string, length: number): string {
-  return createHash("sha256").update(text).digest("base64url").slice(0, length);
+  return hash("sha256", text, "base64url").slice(0, length);
 }
 
 /** Some languages write the fields of an object in another order each time. */

@@ -181,7 +181,7 @@ export async function writeOperations(
     const hasCondition = (headers["if-match"] ?? headers["if-none-match"]) !== undefined;
     if (hasCondition || (body.type ?? context.domains.typeOf(id)) === undefined)
       await consistency.confirmAbsence(id, grant);
-    const request = { ...body, timeoutMs: consistency.timeoutMs };
+    const request = Object.assign({}, body, { timeoutMs: consistency.timeoutMs });
     const { sessionToken, ...answer } =
       former === undefined
         ? await conditionally(
@@ -350,9 +350,9 @@ function meterOf(
 
 function waitOf(context: RouteContext, { ack, timeoutMs }: OperationsRequest, signal: AbortSignal): MutateOptions {
   return {
-    ...(ack !== undefined && { ack }),
     timeoutMs: Math.min(timeoutMs ?? WAIT_MS_DEFAULT, context.waitMsMax),
     signal,
+    ...(ack !== undefined && { ack }),
   };
 }
 
