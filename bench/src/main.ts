@@ -40,6 +40,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["checks", "the server's CPU time for a row write with a check, beside one without: half a minute"],
   ["pressure", "a user's latency while another account presses against the limits: six minutes"],
   ["fleet-editors", "Yjs editors on a fleet beside Hocuspocus with Redis, needs redis-server: two minutes"],
+  ["stores", "three daemons beside etcd and NATS KV, needs etcd, etcdctl and nats-server: five minutes"],
   ["http", "the HTTP server of a daemon beside bare node:http: a minute"],
 ]);
 
@@ -58,6 +59,7 @@ const HAVE_FIGURES: ReadonlySet<string> = new Set([
 const HAVE_SECTIONS: ReadonlySet<string> = new Set([
   "collections",
   "restarts",
+  "stores",
   "replication",
   "clients",
   "peers",
@@ -85,6 +87,7 @@ function commandLine(): {
     only?: string;
     systems?: string;
     scale?: string;
+    release?: string;
     all?: boolean;
     help?: boolean;
   };
@@ -97,6 +100,7 @@ function commandLine(): {
       only: { type: "string" },
       systems: { type: "string" },
       scale: { type: "string" },
+      release: { type: "string" },
       all: { type: "boolean" },
       help: { type: "boolean", short: "h" },
     } as const;
@@ -110,7 +114,7 @@ function commandLine(): {
 const { values, positionals } = commandLine();
 if (values.help) {
   console.log(
-    "npm run bench -- [name…] [--all] [--only SECTION,…] [--systems NAME,…] [--scale FRACTION] [--json FILE] [--traces PATH]\n",
+    "npm run bench -- [name…] [--all] [--only SECTION,…] [--systems NAME,…] [--scale FRACTION] [--json FILE] [--traces PATH] [--release PROJECT]\n",
   );
   for (const [name, what] of BENCHMARKS) console.log(`  ${name.padEnd(12)} ${what}`);
   process.exit();
@@ -142,6 +146,7 @@ if (unknown.length > 0) {
         : []),
       ...(HAVE_SECTIONS.has(name) ? (values.only?.split(",") ?? []) : []),
       ...(["editors", "expiry"].includes(name) && values.scale !== undefined ? ["--scale", values.scale] : []),
+      ...(name === "stores" && values.release !== undefined ? ["--release", values.release] : []),
       ...(name === positionals[0] ? rows : []),
     ];
     if ((await run(name, args)) !== 0) process.exitCode = 1;

@@ -1,0 +1,205 @@
+/**
+ * Three daemons as a key-value store, beside etcd and NATS KV, each through its Node.js client. The sections are `rates`, `command`,
+ * `pause`, `restart` and `journals`. `--release PROJECT` adds the version of Coppice that is installed in a project.
+ */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { hash } from "node:crypto";
+import { cp, rm } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { parseArgs, promisify } from "node:util";
+import { installPeers } from "./peers/install.ts";
+import { inDirectory } from "./replication/directory.ts";
+import { Cluster, retry } from "./stores/cluster.ts";
+import { callers, inRounds, printRow, quantile, timed } from "./stores/rounds.ts";
+import { type Client, type Coppice, type Place, type System, coppice, etcd, nats } from "./stores/systems.ts";
+
+const KEYS = 100_000;
+const JOURNALS = 10_000;
+const WARM_UP_MS = 5000;
+const TURN_MS = 3000;
+const QUIET_MS = 65_000;
+const VALUES = Array.from({ length: 10_007 }, (_, index) =>
+  ["a", "b"].map((half) => hash("sha512", half + index, "base64").slice(0, 50)).join(""),
+);
+
+interface Entrant {
+  readonly cluster: Cluster;
+  readonly place: Place;
+  readonly client: Client;
+  /** What each key should hold. Every read is compared with it. */
+  readonly values: string[];
+  calls: number;
+}
+
+const valueOf = (serial: number): string => VALUES[serial % VALUES.length] as string;
+/** A prime stride visits all keys, in an order that helps no cache. */
+const nextKey = (entrant: Entrant): number => (entrant.calls++ * 7919) % KEYS;
+
+async function read({ client, values }: Pick<Entrant, "client" | "values">, key: number): Promise<void> {
+  assert.equal(await client.get(`k${key}`), values[key]);
+}
+
+async function write({ client, values, calls }: Entrant, key: number): Promise<void> {
+  await client.put(`k${key}`, (values[key] = valueOf(calls)));
+}
+
+async function enter(system: System, directory: string): Promise<Entrant> {
+  console.error(`Starting and filling ${system.name} ...`);
+  const cluster = await Cluster.start(system, directory, 3);
+  const { place, client } = await cluster.leader();
+  const values = Array.from({ length: KEYS }, (_, key) => valueOf(key));
+  const entries = values.map((value, key) => [`k${key}`, value] as const);
+  await callers(
+    4,
+    () => entries.length > 0,
+    () => client.putAll(entries.splice(-100)),
+  );
+  return { cluster, place, client, values, calls: 0 };
+}
+
+async function rates(entrants: readonly Entrant[]): Promise<void> {
+  for (const [kind, act] of Object.entries({ writes: write, reads: read })) {
+    const run = (entrant: Entrant, count: number, ms: number, endAt = performance.now() + ms): Promise<number[]> =>
+      callers(
+        count,
+        () => performance.now() < endAt,
+        () => act(entrant, nextKey(entrant)),
+      );
+    for (const count of [64, 1]) {
+      for (const entrant of entrants) await run(entrant, count, WARM_UP_MS);
+      await inRounds(entrants, async (entrant) => {
+        // Connections may have closed during the turns of the others.
+        await run(entrant, count, 200);
+        const [startedAt, cpuMs] = [performance.now(), entrant.cluster.cpuMs()];
+        const times = await run(entrant, count, TURN_MS);
+        return {
+          [`${kind} a second, ${count} at a time`]: (1000 * times.length) / (performance.now() - startedAt),
+          "  p99, ms": quantile(times, 0.99),
+          "  the servers' CPU time for each, µs": (1000 * (entrant.cluster.cpuMs() - cpuMs)) / times.length,
+        };
+      });
+    }
+  }
+  const sample = Array.from({ length: KEYS / 100 }, (_, index) => 100 * index);
+  for (const entrant of entrants) for (const place of entrant.cluster.places) await readAt(entrant, place, sample);
+}
+
+async function readAt({ cluster, values }: Entrant, place: Place, keys: readonly number[]): Promise<void> {
+  const client = await retry(() => cluster.system.connect(place));
+  for (const key of keys) {
+    const attempts: Promise<void>[] = [];
+    // A request that is lost during an election must not hold up the next one.
+    await retry(async () => {
+      attempts.push(read({ client, values }, key));
+      assert.notEqual(await Promise.any([...attempts, sleep(200, "late")]), "late");
+    });
+  }
+  void client.close?.();
+}
+
+async function command({ cluster, place, values }: Entrant): Promise<Record<string, number>> {
+  const [file, ...args] = cluster.system.get?.(place, "k1") ?? [];
+  if (file === undefined) return {};
+  const get = async (): Promise<void> =>
+    assert.ok((await promisify(execFile)(file, args, { env: {} })).stdout.includes(values[1] as string));
+  return { "one get command, ms": await timed(get) };
+}
+
+async function pause(entrants: readonly Entrant[]): Promise<void> {
+  await sleep(QUIET_MS);
+  const measure = async (entrant: Entrant): Promise<Record<string, number>> => ({
+    "resident memory after a quiet minute, MB": entrant.cluster.residentBytes(entrant.place) / 1e6,
+    "the first read then, ms": await timed(() => read(entrant, 1)),
+  });
+  await inRounds(entrants, measure, 1);
+}
+
+async function restart(entrant: Entrant): Promise<Record<string, number>> {
+  const { cluster } = entrant;
+  const follower = cluster.places.find((place) => place !== entrant.place) as Place;
+  await cluster.kill([follower]);
+  const ms = await timed(() => cluster.launch(follower).then(() => readAt(entrant, follower, [1])));
+  await sleep(TURN_MS);
+  return { "a killed member's start until its first read, ms": ms };
+}
+
+/** One daemon is killed before any of its groups has a snapshot. Each start gets a copy of what it has left. */
+async function journals(builds: readonly Coppice[], directory: string): Promise<void> {
+  const operations = Array.from({ length: 10 }, (_, key) => ({ op: "set", args: [`k${key}`, key] }));
+  const daemons = [];
+  for (const build of builds) {
+    const server: System["server"] = (...where) => [...build.server(...where), "--snapshot-interval=off"];
+    const cluster = await Cluster.start({ ...build, server }, directory, 1);
+    const place = cluster.places[0] as Place;
+    const client = build.http(place);
+    await callers(
+      64,
+      (calls) => calls < JOURNALS,
+      (call) => client.write(`maps/m${call}`, { type: "lwwmap", operations }),
+    );
+    await cluster.kill();
+    await cp(place.data, `${place.data}-killed`, { recursive: true });
+    daemons.push({ build, cluster, place });
+  }
+  await inRounds(daemons, async ({ build, cluster, place }) => {
+    await rm(place.data, { recursive: true });
+    await cp(`${place.data}-killed`, place.data, { recursive: true });
+    const ms = await timed(async () => {
+      await cluster.launch(place);
+      assert.equal((await build.http(place).read(`maps/m${JOURNALS / 2}`, { key: "k9" })).value, 9);
+    });
+    await cluster.kill();
+    return { "a start with 10,000 journals until its first read, ms": ms };
+  });
+}
+
+/** A checkout loads many more modules than the package does, and that is most of a command's time. */
+async function bundled(): Promise<string> {
+  const root = new URL("../../", import.meta.url);
+  type Bundler = { bundleCommand(root: string): Promise<string> };
+  const bundler = (await import(new URL("scripts/test-bundle.mjs", root).href)) as Bundler;
+  return dirname(await bundler.bundleCommand(fileURLToPath(root)));
+}
+
+const { values: options, positionals } = parseArgs({
+  options: { release: { type: "string" } },
+  allowPositionals: true,
+});
+const SECTIONS: Readonly<Record<string, (entrants: readonly Entrant[]) => Promise<void>>> = {
+  rates,
+  command: (entrants) => inRounds(entrants, command, 9),
+  pause,
+  restart: (entrants) => inRounds(entrants, restart),
+};
+const names = [...Object.keys(SECTIONS), "journals"];
+if (!positionals.every((name) => names.includes(name))) {
+  console.error(`the sections are ${names.join(", ")}`);
+  process.exit(2);
+}
+const isChosen = (name: string): boolean => positionals.length === 0 || positionals.includes(name);
+const sections = Object.entries(SECTIONS).filter(([name]) => isChosen(name));
+const others = sections.length > 0 ? [etcd(), nats()] : [];
+installPeers();
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
+const builds = [await coppice("Coppice", await bundled())];
+if (options.release !== undefined)
+  builds.push(await coppice("release", resolve(options.release, "node_modules/coppice/bundle")));
+await inDirectory(async (directory) => {
+  const systems = [...builds, ...others];
+  const entrants: Entrant[] = [];
+  if (sections.length > 0) for (const system of systems) entrants.push(await enter(system, directory));
+  printRow(
+    `Node.js ${process.versions.node}`,
+    systems.map(({ name }) => name),
+  );
+  for (const [, run] of sections) await run(entrants);
+  for (const { client, cluster } of entrants) {
+    await client.close?.();
+    await cluster.kill();
+  }
+  if (isChosen("journals")) await journals(builds, directory);
+});
+process.exit();
