@@ -1,4 +1,4 @@
-import { createHttpClient } from "coppice/http-client";
+import { createHttpClient, nodeFetch } from "coppice/http-client";
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -25,15 +25,16 @@ test("every write counts once while each node in turn is stopped or killed", { t
   while (daemons.length < 3) daemons.push(await start(await temporaryDirectory(), "--peer", first.address));
   const urls = daemons.map(({ ready }) => ready.url ?? "");
   const tokens = await Promise.all(daemons.map(tokenOf));
-  const clientOf = (some: readonly string[]) =>
-    createHttpClient({ urls: some, token: (url) => tokens[urls.indexOf(url)] ?? "", timeoutMs: 300_000 });
-  const client = clientOf(urls);
+  const clientOf = (some: readonly string[], options = {}) =>
+    createHttpClient({ urls: some, token: (url) => tokens[urls.indexOf(url)] ?? "", timeoutMs: 300_000, ...options });
+  const [plain, batching] = [clientOf(urls), clientOf(urls, { batch: true, fetch: nodeFetch })];
   const ended = new AbortController();
   let written = 0;
   const writers = Array.from({ length: 8 }, async () => {
     for (; !ended.signal.aborted; await sleep(10)) {
-      await client.write("count", INCREMENT);
-      written++;
+      await Promise.all(
+        [plain, batching, batching].map((client) => client.write("count", INCREMENT).then(() => written++)),
+      );
     }
   });
   try {

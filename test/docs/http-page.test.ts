@@ -12,10 +12,15 @@ interface Example {
   readonly answer: unknown;
 }
 
+/** The lines of a batch come in any order. */
+function parse(path: string, text: string): unknown {
+  return JSON.parse(path === "/v1/batch" ? `[${text.trim().split("\n").toSorted().join(",")}]` : text);
+}
+
 function examples(text: string): Example[] {
   const pairs = text.matchAll(/```http\n(\S+) (\S+)\n(.*?)```\n\n```json\n(.*?)```/gs);
   return [...pairs].map(([, method = "", path = "", body = "", answer = ""]) => {
-    return { method, path, body, answer: JSON.parse(answer) as unknown };
+    return { method, path, body, answer: parse(path, answer) };
   });
 }
 
@@ -49,7 +54,7 @@ test("every request of docs/reference/http.md gets the answer that stands there"
       ...(body === "" ? {} : { body }),
     });
     const text = await response.text();
-    const actual = text === "" ? null : (JSON.parse(text) as unknown);
+    const actual = text === "" ? null : parse(path, text);
     const request = `${method} ${path}`;
     expect({ request, answer: masked(actual, answer) }).toEqual({ request, answer });
   }

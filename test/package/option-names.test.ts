@@ -273,6 +273,8 @@ test("every exported type of options has a case", () => {
     "FixtureTransportOptions",
     // The hooks pass all other names to `openTable` and `open`.
     "ForbiddenOptions",
+    // The client passes these to its `fetch`.
+    "FetchOptions",
     ...Object.keys({ ...THROWING, ...WARNING }).map((key) => key.split(" ")[0]),
   ];
   expect(exported).toContain("NodeOptions");

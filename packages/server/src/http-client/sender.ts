@@ -152,6 +152,7 @@ export class Sender {
   async #readResults(batch: Batch, waiters: readonly Waiter[], response: FetchResponse): Promise<void> {
     const decoder = new TextDecoder();
     let rest = "";
+    let missing = waiters.length;
     for await (const chunk of chunksOf(response)) {
       const lines = decoder.decode(chunk, { stream: true }).split("\n");
       lines[0] = rest + lines[0];
@@ -160,6 +161,9 @@ export class Sender {
         const { index, status, headers, body: json } = JSON.parse(line) as BatchResult;
         this.#take(batch, waiters[index])?.resolve({ status, json, headers: { get: (name) => headers[name] ?? null } });
       }
+      missing -= lines.length;
+      // Only cancelled requests are left, and their connection would keep the program running.
+      if (missing > 0 && batch.waiters.size === 0) return batch.controller.abort();
     }
     if (batch.waiters.size > 0) throw new Error("the response is incomplete");
   }

@@ -76,6 +76,11 @@ export function bytesInUse(): number {
   return process.memoryUsage().arrayBuffers;
 }
 
+function parseBody(text: string, type: string): unknown {
+  if (type.includes("ndjson")) return JSON.parse(`[${text.trim().replaceAll("\n", ",")}]`);
+  return type.includes("json") ? JSON.parse(text) : text;
+}
+
 function call(gateway: Gateway, method: string, path: string, options: RequestOptions = {}): Promise<Answer> {
   const { body } = options;
   const token = "token" in options ? options.token : TOKEN;
@@ -93,11 +98,10 @@ function call(gateway: Gateway, method: string, path: string, options: RequestOp
       response.on("error", reject);
       response.on("end", () => {
         const text = Buffer.concat(chunks).toString();
-        const json = /json/.test(response.headers["content-type"] ?? "");
         resolve({
           status: response.statusCode ?? 0,
           headers: response.headers,
-          body: text === "" ? undefined : json ? (JSON.parse(text) as unknown) : text,
+          body: text === "" ? undefined : parseBody(text, response.headers["content-type"] ?? ""),
         });
       });
     });

@@ -143,7 +143,7 @@ export class BatchedRequest implements Exchange {
     const { context, reply, lines } = this.#batch;
     const line = writingJson(() => JSON.stringify({ index: this.#index, status, headers: this.#headers, body }));
     const route = this.#method === "POST" ? OPERATIONS_ROUTE : VALUE_ROUTE;
-    context.metrics.answered(this.#method, route, status, reply.elapsedTime);
+    if (!lines.isClosed) context.metrics.answered(this.#method, route, status, reply.elapsedTime);
     lines.add(line, () => {
       lines.hold(-this.#heldBytes);
       for (const fn of this.#ends) fn(status);

@@ -41,7 +41,7 @@ export class ResultLines {
 
   /** See `Exchange.whenRoom`. Fails with `CLOSED` if the caller has left. */
   whenRoom<Result>(build: () => Result, signal?: AbortSignal): Result | Promise<Awaited<Result>> {
-    if (this.#isClosed) throw new ReplicationError("CLOSED", "the caller disconnected");
+    if (this.isClosed) throw new ReplicationError("CLOSED", "the caller disconnected");
     if (this.#unsentBytes <= UNSENT_BYTES_MAX) return build();
     const released = new Promise<void>((resolve) => this.#waiting.push(resolve));
     return abortable(released, signal).then(() => this.whenRoom(build, signal)) as Promise<Awaited<Result>>;
@@ -56,7 +56,7 @@ export class ResultLines {
     this.#flushSoon();
   }
 
-  get #isClosed(): boolean {
+  get isClosed(): boolean {
     return this.#reply.request.raw.socket.destroyed;
   }
 
@@ -65,7 +65,7 @@ export class ResultLines {
     const [text, queued] = [this.#text, this.#queued];
     this.#text = "";
     this.#queued = [];
-    if (this.#isClosed) return this.#release(queued);
+    if (this.isClosed) return this.#release(queued);
     if (!raw.headersSent) {
       const headers = this.#reply.getHeaders() as Record<string, string>;
       raw.writeHead(200, { ...headers, "content-type": LINES_TYPE, "x-accel-buffering": "no" });

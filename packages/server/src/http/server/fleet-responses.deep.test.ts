@@ -4,6 +4,7 @@ import { type Access, ReplicationError, checkEntries } from "@coppice/replicatio
 import { type Fleet, NodeInternals } from "@coppice/replication/internal";
 import { memoryFleet } from "@coppice/storage/fleet";
 import { expect, test } from "vitest";
+import { batch } from "../batches/batch.test-support.ts";
 import { serve } from "../gateway.test-support.ts";
 import type { View } from "../groups/views.ts";
 import type { Problem } from "./problem.ts";
@@ -126,6 +127,22 @@ test.for(CASES)("%s, after a write that follows the request's poll; revoked: %s"
   expect([answer?.status, answer?.headers["etag"]]).toEqual([401, undefined]);
   expect((answer?.body as Problem | undefined)?.applied).toBe(name.endsWith("operations") ? true : undefined);
 });
+
+test.for([{ read: {} }, { write: { ...SET, value: true } }])(
+  "a request of a batch polls again: %o",
+  async (request) => {
+    const { b, token, fleet, writeSecret } = await start();
+    const find = fleet.find.bind(fleet);
+    fleet.find = async (...args) => {
+      fleet.find = find;
+      await find(...args);
+      await writeSecret(true);
+    };
+    const [result] = await batch(b, [{ group: "doc", ...request }], token);
+    expect([result?.status, result?.headers]).toEqual([401, {}]);
+    expect((result?.body as Problem | undefined)?.applied).toBe("write" in request ? true : undefined);
+  },
+);
 
 test("an export does not begin if its token is revoked during its first wait", async () => {
   const { b, token, writeSecret } = await start();

@@ -37,7 +37,8 @@ export function contractOf(body: unknown): (method: string, path: string, answer
     if (response === undefined) throw new Error(`the document does not know ${method} ${path} ${answer.status}`);
     const type = String(answer.headers["content-type"] ?? "").split(";", 1)[0] ?? "";
     const schema = response.content?.[type]?.schema;
-    if (schema !== undefined) check(ajv, schema, answer.body, `${method} ${path}`);
+    const bodies = type.includes("ndjson") ? ((answer.body ?? []) as unknown[]) : [answer.body];
+    if (schema !== undefined) for (const each of bodies) check(ajv, schema, each, `${method} ${path}`);
     else if (answer.body !== undefined)
       throw new Error(`${method} ${path} answered ${type}, which the document does not know`);
   };

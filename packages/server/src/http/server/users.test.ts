@@ -80,6 +80,7 @@ test(
     const withoutToken = ["/v1/dashboard/links/open", "/v1/dashboard/sessions"];
     expect(open.toSorted()).toEqual([
       "/v1/automerge-repo",
+      "/v1/batch",
       ...withoutToken,
       "/v1/groups",
       "/v1/types",

@@ -1,0 +1,175 @@
+import { once } from "node:events";
+import { request } from "node:http";
+import { gCounter, lwwMap } from "@coppice/crdt";
+import { type Access, checkEntries } from "@coppice/replication";
+import { NodeInternals } from "@coppice/replication/internal";
+import { memoryFleet } from "@coppice/storage/fleet";
+import { expect, test, vi } from "vitest";
+import { READ_TOKEN, TOKEN, serve } from "../gateway.test-support.ts";
+import { batch, resultsOf } from "./batch.test-support.ts";
+
+const INCREMENT = { type: "gcounter", operations: [{ op: "increment" }] };
+const set = (value: unknown) => ({ type: "lwwmap", operations: [{ op: "set", args: ["k", value] }] });
+const outcomes = (results: readonly { status: number; body?: unknown }[]) =>
+  results.map(({ status, body }) => (body as { code?: string } | undefined)?.code ?? status);
+
+const access: Access = {
+  identify: (id) => ({ id, rules: { write: [["own"], ["admin"], ["checked"]], read: [["open"]] } }),
+  checks: [checkEntries(["checked"], lwwMap(), () => "never")],
+};
+
+const CASES = [
+  ...["own/a", "open/a", "other/a", "admin/a", "checked/a", "own/gone", "own/new", "own/%"].flatMap((group) => [
+    { group, write: set(1) },
+    { group: group.replace("new", "absent"), read: { key: "old" } },
+  ]),
+  { group: "own/ended", write: { ...set(1), recreate: true } },
+  { group: "own/a", write: INCREMENT },
+  { group: "own/a", write: { operations: [{ op: "none" }] } },
+  { group: "own/a", write: { operations: [] } },
+  { group: "own/a", write: set(2), headers: { "If-Match": '"other"' } },
+  { group: "own/a", write: set(2), headers: { "session-token": "?" } },
+  { group: "own/a", read: {}, headers: { "if-none-match": "*" } },
+] as { group: string; write?: object; read?: Record<string, string>; headers?: Record<string, string> }[];
+
+test.for(
+  ["admin", "read", "domain", "user"].flatMap((caller) => [false, true].map((inFleet) => ({ caller, inFleet }))),
+)(
+  "each request ends as it does alone: $caller, in a fleet: $inFleet",
+  { tags: "deep" },
+  async ({ caller, inFleet }) => {
+    const run = async (isBatched: boolean) => {
+      const options = { access, onNotice: () => {}, ...(inFleet && { fleet: memoryFleet().journal() }) };
+      const served = await serve({ adminGroups: [["admin", "a"]] }, options);
+      const { node, call } = served;
+      for (const id of ["own/a", "open/a", "other/a", "admin/a", "checked/a", "own/gone", "own/ended"])
+        await (await node.open(id.split("/"), lwwMap())).mutate((map) => map.set("old", id));
+      for (const name of ["gone", "ended"]) await node.delete(["own", name]);
+      const created = await call("POST", "/v1/tokens", { body: { scope: "write", domains: ["own", "admin"] } });
+      const token =
+        { admin: TOKEN, read: READ_TOKEN, domain: (created.body as { token: string }).token }[caller] ?? "ann";
+      const alone = ({ group, write, read, headers = {} }: (typeof CASES)[number]) => {
+        const path = `/v1/groups/${encodeURIComponent(group)}/${write ? "operations" : `value?${new URLSearchParams(read).toString()}`}`;
+        return call(write ? "POST" : "GET", path, { token, body: write, headers });
+      };
+      const results = await (isBatched ? batch(served, CASES, token) : Promise.all(CASES.map(alone)));
+      const { refusals } = (await call("GET", "/v1/dashboard/refusals")).body as { refusals: { group: string }[] };
+      expect(served.errors).toEqual([]);
+      return {
+        // Which of two mistakes is reported first may differ.
+        outcomes: outcomes(results).map((each) =>
+          caller === "read" && /^INVALID_[GR]/.test(String(each)) ? "FORBIDDEN" : each,
+        ),
+        values: results.map(({ body }) => (body as { value?: unknown } | undefined)?.value),
+        refused: new Set(refusals.map(({ group }) => group)),
+        events: [...node.groups({ sorted: true })].map(({ id, events }) => [id, events]),
+      };
+    };
+    const expected = await run(false);
+    expect(expected.values).toContain("own/a");
+    expect(await run(true)).toEqual(expected);
+  },
+);
+
+test("a key counts once within a batch, across batches, and alone", async () => {
+  const served = await serve();
+  const keyed = { group: "c", write: INCREMENT, headers: { "Idempotency-Key": "one" } };
+  const results = [...(await batch(served, [keyed, keyed])), ...(await batch(served, [keyed]))];
+  expect(results.map(({ headers }) => headers["idempotent-replayed"])).toEqual([undefined, "true", "true"]);
+  const alone = await served.call("POST", "/v1/groups/c/operations", {
+    body: { ...INCREMENT, value: true },
+    headers: keyed.headers,
+  });
+  expect(alone).toMatchObject({
+    body: { value: 1 },
+    headers: { "session-token": results[0]?.headers["session-token"] },
+  });
+});
+
+test("a request that waits holds up no other result", async () => {
+  const served = await serve();
+  const results = resultsOf(served, [
+    { group: "slow", write: { ...INCREMENT, ack: { replicas: 1 }, timeoutMs: 60_000 } },
+    { group: "late", write: { ...INCREMENT, ack: { replicas: 1 }, timeoutMs: 1 } },
+    { group: "slow", write: INCREMENT },
+  ]);
+  const first = [(await results.next()).value, (await results.next()).value].toSorted((a, b) => a.index - b.index);
+  expect(first).toMatchObject([
+    { index: 1, status: 504, body: { applied: true } },
+    { index: 2, status: 200 },
+  ]);
+  expect((await served.call("GET", "/v1/metrics")).body).toContain("coppice_http_failures_total 1");
+  await served.node.close();
+  expect((await results.next()).value).toMatchObject({ index: 0, body: { code: "CLOSED", applied: true } });
+  expect((await results.next()).done).toBe(true);
+});
+
+test("a malformed request fails alone, and a malformed batch applies nothing", async () => {
+  const served = await serve();
+  const write = { group: "c", write: INCREMENT };
+  const odd = [
+    null,
+    { group: "c" },
+    { ...write, read: {} },
+    { ...write, key: "k" },
+    { ...write, headers: { "idempotency-key": "ann\nk" } },
+  ];
+  expect(outcomes(await batch(served, [...odd, write]))).toEqual([...odd.map(() => "INVALID_REQUEST"), 200]);
+  const refused = await Promise.all(
+    [
+      { body: { requests: Array.from({ length: 1001 }, () => write) } },
+      { body: { requests: [write, { group: "c", write: set("x".repeat(1 << 20)) }] } },
+      { body: [write] },
+      { body: "null" },
+      { body: { requests: [write] }, headers: { "idempotency-key": "k" } },
+      { body: { requests: [write] }, token: undefined },
+      { body: { requests: [] } },
+    ].map((options) => served.call("POST", "/v1/batch", options)),
+  );
+  expect(refused.map(({ status }) => status)).toEqual([413, 413, 400, 400, 400, 401, 200]);
+  expect((await served.node.open("c", gCounter)).value()).toBe(1);
+});
+
+test("each request counts against the rate of its token, and a user's new groups", async () => {
+  const served = await serve(
+    { limits: { requestsPerSecond: 10 } },
+    { access, limits: { clientNewGroupsPerMinuteMax: 2 } },
+  );
+  const reads = await batch(
+    served,
+    Array.from({ length: 500 }, () => ({ group: "none", read: {} })),
+    READ_TOKEN,
+  );
+  expect(new Set(outcomes(reads.slice(0, 10)))).toEqual(new Set(["UNKNOWN_GROUP"]));
+  expect(reads.findLast(({ status }) => status === 429)?.headers).toEqual({ "retry-after": "1" });
+  const create = (name: string, write: object = INCREMENT) => ({ group: `own/${name}`, write });
+  const wrong = { type: "gcounter", operations: [{ op: "none" }] };
+  expect(outcomes(await batch(served, [create("x", wrong)], "ann"))).toEqual(["UNKNOWN_OPERATION"]);
+  expect(outcomes(await batch(served, [create("a"), create("b"), create("c")], "ann"))).toEqual([
+    200,
+    200,
+    "RATE_LIMITED",
+  ]);
+});
+
+test("large values are built only as fast as the caller reads them", { tags: "deep" }, async () => {
+  const served = await serve({ limits: { stalledMs: 3000 } });
+  const map = await served.node.open("large", lwwMap());
+  await map.mutate((each) => each.set("k", "x".repeat(1_000_000)));
+  const reads = (length: number) => Array.from({ length }, () => ({ group: "large", read: {} }));
+  expect(outcomes(await batch(served, reads(20)))).toEqual(reads(20).map(() => 200));
+
+  const built = vi.spyOn(new NodeInternals(served.node).userWrites, "valueAt");
+  const closed = vi.spyOn(Object.getPrototypeOf(map), "close");
+  const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
+  const unread = request(`${served.gateway.url}/v1/batch`, { method: "POST", headers }).on("error", () => {});
+  try {
+    await once(unread.end(JSON.stringify({ requests: reads(1000) })), "response");
+    // The stalled reader is disconnected, which ends every request.
+    await expect.poll(() => closed.mock.calls.length).toBe(1000);
+    expect(built.mock.calls.length).toBeLessThan(100);
+  } finally {
+    closed.mockRestore();
+    unread.destroy();
+  }
+});
