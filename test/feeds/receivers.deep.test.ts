@@ -83,6 +83,25 @@ describe.each(["handler", "webhook"])("a %s", (kind) => {
     expect(mirror.removed).toEqual(["a,99"]);
   });
 
+  test("gets refused rows together that it accepts only together", async () => {
+    const mirror = new Mirror();
+    const bad = kind === "webhook" ? [card("a", 2, "bad")] : [];
+    const node = await start({ feeds: [await mirror.feed(kind)] });
+    const before = [card("a", 1, "x"), card("a", 3, "y")];
+    await put(node, before);
+    await mirror.expectRows(before);
+    let isLocked = true;
+    mirror.gate = (pieces) => {
+      const moved = pieces.flatMap(({ entries }) => entries).filter(({ value }) => value?.title.length === 1);
+      return (isLocked ? moved.length > 0 : moved.length === 1) && 400;
+    };
+    await put(node, [card("a", 1, "y"), ...bad, card("a", 3, "x")]);
+    await expectStatus(node, { refusedRows: 2 + bad.length });
+    isLocked = false;
+    await mirror.expectRows([card("a", 1, "y"), card("a", 3, "x")]);
+    await expectStatus(node, { refusedRows: bad.length });
+  });
+
   test("gets a refused row once it accepts it, and encrypted keys are not stored", async () => {
     const [mirror, fleet, keys] = [new Mirror(), memoryFleet(), [createKey()]];
     const table = defineTable({ ...SHAPE, wrap: (type) => sealed(type, keys) });

@@ -6,6 +6,7 @@ import { type Caller, newOrigin } from "./caller.ts";
 import type { Captured } from "./capture.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Rest } from "./records.ts";
+import { rowSets } from "./row-sets.ts";
 import { kindOf, reasonOf } from "./sink-failure.ts";
 
 /** After this many failed attempts, a failure without a known cause is taken to be lasting. */
@@ -126,8 +127,37 @@ export class Transfer {
       if (mayStop && isOvertaken && this.#sent < this.#keys.length && this.#captured.canContinue())
         return "interrupted";
     }
-    await this.#retry(retries);
+    if (retries.length > 0 || this.refusal !== undefined) await this.#retryTogether(retries.length > 0);
+    await this.#retry(retries.filter((key) => this.#refused.has(key)));
     return await this.#end();
+  }
+
+  /** Rows that exchange a unique value are accepted only in one call. */
+  async #retryTogether(triesSets: boolean): Promise<void> {
+    [this.#rowsMax, this.#suspects, this.#isDividing] = [Infinity, 0, true];
+    while (await this.#tryTogether([...this.#refused]));
+    if (!triesSets || this.#refused.size > RETRY_STREAK_MAX) return;
+    for (const keys of rowSets([...this.#refused], Math.max(0, this.#pending.failures - LASTING_FAILURES - 1))) {
+      await this.#tryTogether(keys.filter((key) => this.#refused.has(key)));
+      if (this.#pending.changedAt !== undefined) break;
+    }
+  }
+
+  /** Sends as many as fit into a call. A failure says nothing about any one of them. */
+  async #tryTogether(refused: readonly string[]): Promise<boolean> {
+    const keys = this.#fitting(refused, 0);
+    if (keys.length < 2) return false;
+    try {
+      await this.#call(keys, {}, this.#replaces);
+    } catch (error) {
+      if (this.#environment.ended.aborted) throw error;
+      return false;
+    }
+    for (const key of keys) this.#refused.delete(key);
+    if (this.#refused.size === 0) this.refusal = undefined;
+    this.#streak = 0;
+    await this.#advance();
+    return true;
   }
 
   /** A row that fails again moves to the end of the list, so each gets its turn. */
