@@ -5,6 +5,24 @@
  */
 export const DIFFERENCES = {
   "0.4.0": [
+    ...[
+      "plain",
+      "with a default",
+      "with a fallback",
+      "behind a string",
+      "before a transform",
+      "behind a function for other cells",
+      "in a union",
+      "in a list",
+      "of Zod 3",
+      "of Zod 3 in a list",
+      "of Valibot",
+      "of an unknown library",
+    ].map((name) => ({
+      file: "packages/collections/src/files/declared-coercion.test.ts",
+      test: `a coercion ${name} > needs the decimal mark`,
+      reason: "a corrected refusal: 1.5 has one reading whatever the option decimal is, and 0.3.0 stored it",
+    })),
     {
       file: "packages/server/src/doctor/group-faults.test.ts",
       test: "the diagnosis names a group with lost records",

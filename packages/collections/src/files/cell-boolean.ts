@@ -11,6 +11,11 @@ const WORDS: ReadonlyMap<string, boolean> = /* @__PURE__ */ (() =>
       .map((word, index) => [word, index % 2 === 0]),
   ))();
 
+/** How forms and databases export a box. */
+const CHECKED =
+  /^(?:[x✓✔☑✅☒√]\ufe0f?|\[x\]|checked|ticked|selected|marked|enabled|active|done|completed?|ok|s[iíì]|sim|tak|да|是)$/i;
+const UNCHECKED = /^(?:☐|\[ ?\]|un(?:checked|ticked|selected|marked)|disabled|inactive|não|nie|нет|否)$/i;
+
 /** Undefined for any other text. */
 export function readWord(cell: string): boolean | undefined {
   return WORDS.get(cell.trim().toUpperCase());
@@ -20,5 +25,5 @@ export function readWord(cell: string): boolean | undefined {
 export function readTruth(cell: string): boolean | undefined {
   const text = cell.trim();
   if (/^[+-]?\d+(?:[.,]\d+)?$/.test(text)) return /[1-9]/.test(text);
-  return /^[x✓✔☑✅]\ufe0f?$/i.test(text) || readWord(text);
+  return UNCHECKED.test(text) ? false : CHECKED.test(text) || readWord(text);
 }

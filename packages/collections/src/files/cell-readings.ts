@@ -3,7 +3,9 @@ import { isEqualValue, parseExactJson, valueFromJson } from "@coppice/crdt";
 import { readWord } from "./cell-boolean.ts";
 import { type DateOrder, type DateStyle, readDate, readEpoch } from "./cell-date.ts";
 import { type Decimal, readNumber } from "./cell-number.ts";
-import { type Convention, Unclear } from "./convention.ts";
+import { Convention, Unclear } from "./convention.ts";
+import type { FileLine } from "./file-line.ts";
+import { sizeTrouble } from "./json-row.ts";
 
 /** What is known about the cells of a file. */
 export interface FileStyle extends DateStyle {
@@ -12,8 +14,13 @@ export interface FileStyle extends DateStyle {
   presumedMarks: RegExp | undefined;
   /** The orders that any text so far shows, whether or not it is stored as a date. */
   readonly seenOrders: Set<DateOrder>;
-  /** The numbers that the option `row` has written in this batch, each as its field, a space and its text. */
-  readonly rewritten: Set<string>;
+  /** The line that is being read. */
+  line: FileLine | undefined;
+}
+
+/** See `RowChanges.originalOf`. */
+export function originalOf(text: string, field: string, line: FileLine | undefined): string | undefined {
+  return line?.changes?.originalOf(line.row ?? {}, field, text);
 }
 
 /** Returns a value, an `Unclear`, or undefined if the cell is not written in this way. */
@@ -41,7 +48,7 @@ const readBigint: Reading = (cell) => {
 };
 
 function readJson(text: string): unknown {
-  if (!/^\s*[[{]/.test(text)) return undefined;
+  if (!/^\s*[[{]/.test(text) || sizeTrouble(text) !== undefined) return undefined;
   try {
     return valueFromJson(parseExactJson(text));
   } catch {
@@ -91,11 +98,11 @@ function readNumberArray(text: string): unknown {
   return items?.every((item) => item === null || typeof item === "number") === true ? items : undefined;
 }
 
-const asNumber = ofText((text, field, style) =>
-  style.rewritten.size > 0 && style.rewritten.has(`${field} ${text}`)
-    ? Number(text)
-    : readNumber(text, field, style.decimals, style.presumedMarks),
-);
+const asNumber = ofText((text, field, { line, decimals, presumedMarks }) => {
+  const isOwnPoint =
+    line?.changes !== undefined && /^[^.,]*\.[^.,]*$/.test(text) && originalOf(text, field, line) !== undefined;
+  return readNumber(text, field, isOwnPoint ? new Convention<Decimal>(".") : decimals, presumedMarks);
+});
 const asDate = ofText(readDate);
 
 /** An array of PostgreSQL whose elements all have one reading. */

@@ -19,6 +19,7 @@ import {
   NULL,
   QUOTED_EMPTY,
   type Reading,
+  originalOf,
 } from "./cell-readings.ts";
 import { type Correction, exampleOf, findCorrections, kindOf } from "./coerced-values.ts";
 import { type Convention, Unclear } from "./convention.ts";
@@ -113,22 +114,26 @@ export class CellValues {
           this.#unrelated.has(field)
         )
           continue;
-        if (decimals.given === undefined) this.#note(decimals, decimalShown(content), read, field);
-        if (orders.given === undefined) this.#note(orders, orderShown(content), read, field);
+        if (decimals.given === undefined) this.#note(decimals, decimalShown, read, line, field);
+        if (orders.given === undefined) this.#note(orders, orderShown, read, line, field);
       }
     }
   }
 
   #note<Choice extends string>(
     to: Convention<Choice>,
-    choice: Choice | undefined,
+    shownBy: (cell: string) => Choice | undefined,
     read: () => LineValues | undefined,
+    source: ReadLine,
     field: string,
   ): void {
+    const text = source.row[field] as string;
+    const choice = shownBy(text);
     const line = choice === undefined || to.has(field, choice) ? undefined : read();
     if (choice === undefined || line === undefined) return;
     const values = [line.given[field], line.output[field]];
-    if (values.some((value) => typeof value === "number" || value instanceof Date)) to.add(field, choice);
+    if (values.some((value) => typeof value === "number" || value instanceof Date))
+      to.add(field, choice, shownBy(originalOf(text, field, source) ?? ""));
     else this.#unrelated.add(field);
   }
 
@@ -164,6 +169,7 @@ export class CellValues {
   #read(line: ReadLine): LineValues & { readonly cells: readonly Cell[] } {
     const given: Record<string, unknown> = { ...line.row };
     this.#foreign = undefined;
+    this.#style.line = line;
     try {
       return this.#convert(line, given);
     } catch (error) {

@@ -1,7 +1,8 @@
 // Decides whether coercion may have a date that the importer cannot read without an option, or not at all.
 import { isRecord } from "../copy-of.ts";
 import { type DateOrder, dayOf, orderShown } from "./cell-date.ts";
-import type { FileStyle } from "./cell-readings.ts";
+import { type FileStyle, originalOf } from "./cell-readings.ts";
+import { Convention } from "./convention.ts";
 
 /** A date anywhere in a text, with any of the marks that JavaScript accepts. */
 const YEAR_LAST = /(?<![\d:/.-])([0-3]?\d)([-/. ]+)([0-3]?\d)\2(\d{4}|\d\d)(?![\d:])/g;
@@ -18,6 +19,19 @@ export function noteOrders(value: unknown, seen: Set<DateOrder>): void {
   if (Array.isArray(value) || isRecord(value)) for (const part of Object.values(value)) noteOrders(part, seen);
   if (typeof value !== "string" || value.search(YEAR_LAST) < 0) return;
   for (const order of Array.from(value.matchAll(YEAR_LAST), orderOf)) if (order !== undefined) seen.add(order);
+}
+
+/** A date that `row` has put in order for a coercion begins with the month, unless the option or its field shows otherwise. */
+export function styleOfDate(text: string, field: string, style: FileStyle): FileStyle {
+  const { orders, seenOrders, line } = style;
+  const original = originalOf(text, field, line);
+  if (original === undefined || orders.has(field, "dmy")) return style;
+  const monthFirst: FileStyle = { ...style, orders: new Convention("mdy") };
+  // With points, the file had the day first.
+  if (original.includes(".")) return monthFirst;
+  if (orders.given !== undefined || /\d\.\d+\./.test(text)) return style;
+  // One that is joined from several cells may just follow the custom of the file.
+  return original === "" && seenOrders.has("dmy") ? style : monthFirst;
 }
 
 /** Whether a date has a year and the name of a month, which leaves no doubt about the day. */

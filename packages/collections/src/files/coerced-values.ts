@@ -8,7 +8,7 @@ import { isRecord } from "../copy-of.ts";
 import { readTruth } from "./cell-boolean.ts";
 import { ORDER_REMEDY } from "./cell-date.ts";
 import { ABSENT, FILLED, type FileStyle, isReadingOf, readAs } from "./cell-readings.ts";
-import { isCoercible, isSpelledOut, mayBeSwapped } from "./coerced-dates.ts";
+import { isCoercible, isSpelledOut, mayBeSwapped, styleOfDate } from "./coerced-dates.ts";
 import { Convention, Unclear } from "./convention.ts";
 import { type Coercion, converterOf } from "./declared-coercion.ts";
 import type { Path, RowProbe } from "./row-probe.ts";
@@ -94,19 +94,17 @@ function byDeclarations(
 /** The value of a text that coercion would misread, or an `Unclear`. Undefined if coercion may have the text. */
 function meantBy(leaf: Leaf, to: Coercion["to"], style: FileStyle): unknown {
   const [text, field] = [String(leaf.content).trim(), fieldOf(leaf)];
-  if (to === "boolean") return readTruth(text) === true ? undefined : (readTruth(text) ?? new Unclear(text, NO_TRUTH));
+  if (to === "boolean") {
+    const truth = readTruth(text) ?? (style.line?.changes?.hasText(text) === false || new Unclear(text, NO_TRUTH));
+    return truth === true ? undefined : truth;
+  }
   if (to === "number") {
-    const reading = readAs(0, text, field, style) ?? againstDecimal(text, style);
+    const reading = readAs(0, text, field, style);
     return reading === Number(text) ? undefined : reading;
   }
-  if (!mayBeSwapped(text, field, style) || Number.isNaN(Date.parse(text))) return undefined;
+  if (!mayBeSwapped(text, field, styleOfDate(text, field, style)) || Number.isNaN(Date.parse(text))) return undefined;
   // Only the option swaps such a date, because one mistyped line can decide what is inferred.
   return (style.orders.given && readAs(new Date(0), text, field, style)) ?? NO_ORDER;
-}
-
-function againstDecimal(text: string, { decimals }: FileStyle): Unclear | undefined {
-  if (decimals.given !== "," || !text.includes(".") || Number.isNaN(Number(text))) return undefined;
-  return new Unclear(Number(text), 'has a decimal point, but the option decimal is ","');
 }
 
 /** Finds the texts that are true only because a schema of any library takes all that is not empty for true. */
@@ -167,7 +165,8 @@ function isAsWritten(leaf: Leaf, style: FileStyle): boolean {
   if (content === null) return result === undefined;
   if (typeof content === "number") return typeof result === "number";
   if (typeof result === "string") return !isCell(leaf) || readingsOf(leaf, style).length === 0;
-  return isReadingOf(result, content, fieldOf(leaf), style);
+  const field = fieldOf(leaf);
+  return isReadingOf(result, content, field, result instanceof Date ? styleOfDate(content, field, style) : style);
 }
 
 function readingsOf(leaf: Leaf, style: FileStyle): unknown[] {
@@ -257,9 +256,10 @@ function ofCoercions(leaves: readonly Leaf[], context: LineContext): [Leaf, unkn
 }
 
 /** Undefined where the importer knows no better than JavaScript. */
-function betterReading(leaf: Leaf, { style, written }: LineContext): unknown {
+function betterReading(leaf: Leaf, { style: ofFile, written }: LineContext): unknown {
   const { content, result } = leaf;
   const text = String(content).trim();
+  const style = result instanceof Date ? styleOfDate(text, fieldOf(leaf), ofFile) : ofFile;
   if (result instanceof Date && style.epoch === undefined) {
     const wasText = leaf.path.length === 1 && typeof written[fieldOf(leaf)] === "string";
     if (typeof content === "number" ? mayBeMilliseconds(content, wasText) : /^\d{4}$/.test(text)) return undefined;
@@ -267,8 +267,7 @@ function betterReading(leaf: Leaf, { style, written }: LineContext): unknown {
   const field = fieldOf(leaf);
   const reading = readAs(result, content, field, style);
   if (reading !== undefined && !(reading instanceof Unclear)) return reading;
-  if (!(result instanceof Date))
-    return reading ?? (/^[+-]?\d{16,}$/.test(text) ? notOfKind(leaf) : againstDecimal(text, style));
+  if (!(result instanceof Date)) return reading ?? (/^[+-]?\d{16,}$/.test(text) ? notOfKind(leaf) : undefined);
   if (mayBeSwapped(text, field, style)) return reading ?? NO_ORDER;
   if (reading === undefined && isSpelledOut(text) && (isCell(leaf) || /\b(?:GMT|UTC)\b/.test(text))) return undefined;
   if (Number.isFinite(Number(text)) || !isCoercible(text, field, style)) return reading ?? NO_DATE;

@@ -19,6 +19,8 @@ export class Convention<Choice extends string> {
   readonly given: Choice | undefined;
   /** What the unambiguous cells of each column show. */
   readonly #shown = new Map<string, Set<Choice>>();
+  /** What all columns show, as the file has them. */
+  readonly #inFile = new Set<Choice>();
   /** What the ambiguous cells of each column were read as. */
   #applied = new Map<string, Choice>();
 
@@ -30,13 +32,15 @@ export class Convention<Choice extends string> {
     return this.#shown.get(field)?.has(choice) === true;
   }
 
-  add(field: string, choice: Choice): void {
+  /** @param inFile what the cell showed before the option `row` changed it */
+  add(field: string, choice: Choice, inFile: Choice = choice): void {
+    this.#inFile.add(inFile);
     this.#shown.set(field, (this.#shown.get(field) ?? new Set<Choice>()).add(choice));
   }
 
   /** The choice for an ambiguous cell: that of its column, or else of all columns of its kind. Undefined if they disagree. */
   choose(field: string, presumed?: Choice): Choice | undefined {
-    const shown = this.#shown.get(field) ?? new Set([...this.#shown.values()].flatMap((choices) => [...choices]));
+    const shown = this.#shown.get(field) ?? this.#inFile;
     const [choice = presumed] = shown;
     if (shown.size > 1 || choice === undefined) return undefined;
     this.#applied.set(field, choice);

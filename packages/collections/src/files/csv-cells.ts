@@ -1,6 +1,6 @@
 /** Parts a text of CSV into cells, row by row. The grammar is papaparse's; here is what a file in parts and broken rows need. */
 import type Papa from "papaparse";
-import { ROW_CHARS_MAX } from "./file-line.ts";
+import { ROW_CHARS_MAX, TOO_LONG } from "./file-line.ts";
 import { countLines } from "./text-source.ts";
 
 export type Parser = typeof Papa;
@@ -78,7 +78,7 @@ export class CellReader {
     }
     this.#rest = text.slice(at);
     if (at === end && this.#rest.length > ROW_CHARS_MAX) {
-      rows.push({ line: this.#line++, cells: [], trouble: `is longer than ${ROW_CHARS_MAX} characters` });
+      rows.push({ line: this.#line++, cells: [], trouble: TOO_LONG });
       [this.#rest, this.#isSkipping] = ["", true];
     }
     return rows;

@@ -64,7 +64,7 @@ export function describeHeader(rows: readonly Cells[], wanted: readonly string[]
   const names = first.cells.slice(0, HEAD_ROWS).map((cell) => JSON.stringify(cell.trim()));
   const missing = wanted.map((name) => JSON.stringify(name)).join(" and ");
   const remedy =
-    "name it in the header, remove the lines above the header, map the columns with the option row, or set the option delimiter";
+    "name it in the header, remove the lines above the header, map the columns with the option row, or set the option delimiter; a file without a header needs the option columns";
   return new CsvTrouble(`no header has a column ${missing}, but ${names.join(", ")}: ${remedy}`, first.line);
 }
 

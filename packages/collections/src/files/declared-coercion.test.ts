@@ -60,8 +60,8 @@ describe.each(Object.entries(SCHEMAS))("a coercion %s", (name, schemaOf) => {
     read(schemaOf(to), name.endsWith("list") ? `["${text}"]` : text, options);
 
   it("takes no unknown word for true", async () => {
-    for (const text of ["FALSCH", "YANLIŞ", "0,00"]) expect(await cell("boolean", text)).toBe(false);
-    for (const text of ["vrai", "x"]) expect(await cell("boolean", text)).toBe(true);
+    for (const text of ["FALSCH", "YANLIŞ", "0,00", "unchecked"]) expect(await cell("boolean", text)).toBe(false);
+    for (const text of ["vrai", "x", "checked"]) expect(await cell("boolean", text)).toBe(true);
     expect(await cell("boolean", "nee")).toContain("option row");
   });
 
@@ -69,7 +69,19 @@ describe.each(Object.entries(SCHEMAS))("a coercion %s", (name, schemaOf) => {
     expect(await cell("number", "1.200")).toContain("option decimal");
     expect(await cell("number", "1.200", { decimal: "," })).toBe(1200);
     expect(await cell("number", "1.200", { decimal: "." })).toBe(1.2);
-    expect(await cell("number", "1.5", { decimal: "," })).toContain("option decimal");
+    expect(await cell("number", "1.5", { decimal: "," })).toBe(1.5);
+  });
+
+  it("trusts what the option row has changed", async () => {
+    const changing = (from: string, to: string): ImportOptions<never> => ({
+      row: ({ id, v }) => ({ id, v: String(v).replace(from, to) }) as never,
+    });
+    expect(await cell("number", "1,202", { ...changing(",", "."), decimal: "," })).toBe(1.202);
+    expect(await cell("boolean", "1", changing("1", "paid"))).toBe(true);
+    const day = await cell("date", "04.03.2026", changing("04.03.", "03/04/"));
+    expect([new Date("2026-03-04"), new Date(2026, 2, 4)]).toContainEqual(day);
+    expect(await cell("date", "04.03.2026", { ...changing("04.03.", "03/04/"), dateOrder: "dmy" })).toEqual(day);
+    expect(await cell("date", "04.03.2026", changing("04.03.", "4/3/"))).toContain("option dateOrder");
   });
 
   it("needs the order of day and month", async () => {

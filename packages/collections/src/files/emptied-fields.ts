@@ -1,7 +1,7 @@
 // Tells a field that the option `row` omits because its cell is empty from one that it never sets.
 import type { AnyRow } from "../table/table-index.ts";
 
-const plainName = (name: string): string => name.toLowerCase().replaceAll(/[\s_-]/g, "");
+export const plainName = (name: string): string => name.toLowerCase().replaceAll(/[\s_-]/g, "");
 
 /** A line as `row` received it, and the columns of the empty cells that it has read. */
 export interface WatchedLine {
@@ -16,20 +16,23 @@ export interface OmittedField {
   readonly filled: AnyRow;
 }
 
-/** Notes which empty cells of `line` are read: no result depends on the others. A proxy could not be cloned. */
-export function watchEmptyCells(line: AnyRow): WatchedLine {
-  const [cells, read] = [{ ...line }, new Set<string>()];
-  for (const column of Object.keys(cells)) {
-    let cell = cells[column];
-    if ((cell ?? "") !== "") continue;
-    Object.defineProperty(line, column, {
-      get: () => (read.add(column), cell),
-      set: (value: unknown) => {
-        cell = value;
-      },
-    });
-  }
+/** Notes which empty cells of `line` are read: no result depends on the others. A proxy could not be cloned. `cells` is a copy. */
+export function watchEmptyCells(line: AnyRow, cells: AnyRow): WatchedLine {
+  const read = new Set<string>();
+  for (const column of Object.keys(cells)) if ((cells[column] ?? "") === "") watchCell(line, column, read);
   return { cells, read };
+}
+
+/** Adds a column to `read` when its cell is read. */
+export function watchCell(line: AnyRow, column: string, read: Set<string>): void {
+  let cell = line[column];
+  read.delete(column);
+  Object.defineProperty(line, column, {
+    get: () => (read.add(column), cell),
+    set: (value: unknown) => {
+      cell = value;
+    },
+  });
 }
 
 /** @param omitted the stored fields that the result of `row` lacks */

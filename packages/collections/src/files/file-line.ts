@@ -1,10 +1,13 @@
 import type { WatchedLine } from "./emptied-fields.ts";
+import type { RowChanges } from "./row-changes.ts";
 
 export interface Position {
   /** Counted from 1. */
   readonly line: number;
   /** The place in a JSON array, which may be on one line. Counted from 1. */
   readonly item?: number | undefined;
+  /** Follows the reason if the line is bad. */
+  readonly hint?: string | undefined;
 }
 
 /** What is read of one line, or of the lines that a row of a table takes. */
@@ -15,6 +18,8 @@ export interface FileLine extends Position {
   readonly row: Readonly<Record<string, unknown>> | undefined;
   /** The cells that the option `row` was given, if an empty one may remove a field. */
   readonly cells?: WatchedLine | undefined;
+  /** Set if the option `row` has made its fields. */
+  readonly changes?: RowChanges;
   /** Why it could not be read. */
   readonly trouble?: string;
   /** Why it is probably no row, although it has cells. The option `row` may still skip it. */
@@ -34,3 +39,4 @@ export function isShortened(cell: unknown): boolean {
 
 /** Longest row of a file. Larger ones cannot be stored, and a quotation mark that is never closed must not fill the memory. */
 export const ROW_CHARS_MAX: number = 1 << 22;
+export const TOO_LONG: string = `is longer than ${ROW_CHARS_MAX} characters`;

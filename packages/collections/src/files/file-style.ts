@@ -26,21 +26,8 @@ export function styleOf(options: DateOptions & { readonly decimal?: Decimal }): 
     presumedMarks: /\./,
     orders: new Convention(dateOrder),
     seenOrders: new Set(),
-    rewritten: new Set(),
+    line: undefined,
     timeZone: timeZone === undefined ? undefined : timeZoneOf(timeZone),
     epoch,
   };
-}
-
-type Cells = Readonly<Record<string, unknown>>;
-
-/** A decimal point that `row` has written itself, as in 1.125 for 1,125, is not subject to the format of the file. */
-export function noteRewritten({ rewritten }: FileStyle, written: readonly unknown[], row: Cells): void {
-  for (const [field, text] of Object.entries(row)) {
-    const digits = typeof text === "string" ? /^-?(\d+\.\d+)$/.exec(text)?.[1] : undefined;
-    if (digits === undefined) continue;
-    const isIn = (cell: unknown): boolean =>
-      typeof cell === "string" ? cell.includes(digits) : Object.values(cell ?? {}).some(isIn);
-    if (!written.some(isIn)) rewritten.add(`${field} ${String(text)}`);
-  }
 }

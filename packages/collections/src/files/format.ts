@@ -33,6 +33,29 @@ export function checkCsvOptions(options: {
   }
 }
 
+/** Throws `TypeError` for an invalid option about the place of the rows, or one that the format does not have. */
+export function checkLayout(
+  format: FileFormat,
+  options: { readonly columns?: unknown; readonly fromLine?: unknown; readonly arrayAt?: unknown },
+): void {
+  const { columns, fromLine = 1, arrayAt } = options;
+  for (const [name, needed] of [
+    ["columns", "csv"],
+    ["fromLine", "csv"],
+    ["arrayAt", "json"],
+  ] as const)
+    if (options[name] !== undefined && format !== needed)
+      throw new TypeError(`${name} is an option of the format "${needed}", but the file is read as "${format}"`);
+  const names = Array.isArray(columns) ? [...(columns as unknown[])].filter((name) => name !== "") : [];
+  const areNames = names.length > 0 && names.every((name) => typeof name === "string");
+  if (columns !== undefined && (!areNames || new Set(names).size < names.length))
+    throw new TypeError('columns must be a list of different names, with "" for a column to ignore');
+  if (!Number.isSafeInteger(fromLine) || (fromLine as number) < 1)
+    throw new TypeError("fromLine must be a positive integer");
+  if (arrayAt !== undefined && (typeof arrayAt !== "string" || arrayAt === ""))
+    throw new TypeError('arrayAt must be a name such as "data", or a path such as "result.items"');
+}
+
 /** Throws `TypeError` for an option that is set to none of its choices. */
 export function checkChoice(name: string, value: unknown, choices: readonly string[]): void {
   if (value === undefined || choices.includes(value as string)) return;

@@ -23,16 +23,17 @@ import { CellError, CellValues, type LineValues, type ReadLine } from "./cell-va
 import { noteOrders } from "./coerced-dates.ts";
 import { CsvTrouble } from "./csv-cells.ts";
 import { type OmittedField, followsCell, watchEmptyCells, withEmptyCell } from "./emptied-fields.ts";
-import type { FileLine, Position } from "./file-line.ts";
-import { type DateOptions, noteRewritten, styleOf } from "./file-style.ts";
-import { type FileFormat, checkCsvOptions, formatOf } from "./format.ts";
+import { type FileLine, type Position, TOO_LONG } from "./file-line.ts";
+import { type DateOptions, styleOf } from "./file-style.ts";
+import { type FileFormat, checkCsvOptions, checkLayout, formatOf } from "./format.ts";
 import { type HashedFile, openHashed } from "./hashed-file.ts";
 import { checkDecoded } from "./json-row.ts";
-import { mergedCells } from "./merged-cells.ts";
+import { mergedCells, suitsField } from "./merged-cells.ts";
 import { invalidFile } from "./opened-file.ts";
 import { readCsv } from "./read-csv.ts";
-import { readJson } from "./read-json.ts";
+import { readJsonFile } from "./read-json-file.ts";
 import { readJsonl } from "./read-jsonl.ts";
+import { RowChanges } from "./row-changes.ts";
 import { SparedRows } from "./spared-rows.ts";
 import { type FileSource, closeSource, readText } from "./text-source.ts";
 
@@ -115,6 +116,12 @@ export interface ImportOptions<Input> extends DateOptions, LoadOptions {
   readonly encoding?: string;
   /** The CSV delimiter. Default: detected from the file. */
   readonly delimiter?: string;
+  /** The names of the columns of a CSV file without a header, in their order. A column named `""` is ignored. */
+  readonly columns?: readonly string[];
+  /** The line at which CSV begins, with its header if it has one. Earlier lines are skipped. Default 1. */
+  readonly fromLine?: number;
+  /** Where a JSON object has the array of rows: a name, or a path such as `result.items`. Default: detected from the file. */
+  readonly arrayAt?: string;
   /** The decimal mark in CSV. Default: detected from the file. */
   readonly decimal?: Decimal;
   /** The cell that means null in CSV, such as `NA` or `\N`. Default: an empty one. */
@@ -135,6 +142,9 @@ const OPTIONS: OptionNames<ImportOptions<never>> = {
   signal: true,
   encoding: true,
   delimiter: true,
+  columns: true,
+  fromLine: true,
+  arrayAt: true,
   decimal: true,
   nullValue: true,
   dateOrder: true,
@@ -145,7 +155,7 @@ const OPTIONS: OptionNames<ImportOptions<never>> = {
 };
 
 /**
- * Imports JSON Lines, a JSON array, or CSV with a header, into a table. An existing row is overwritten, except for the
+ * Imports JSON Lines, a JSON array, or CSV into a table. An existing row is overwritten, except for the
  * fields for which CSV has no column. An ambiguous cell makes a bad line, whose reason names the option to set.
  *
  * Rejects with `INVALID_FILE`, which names the file, line and reason; earlier rows stay imported. On abort, it rejects
@@ -198,6 +208,10 @@ class Import {
   readonly #ignored = new Set<string>();
   /** A short last line without a line end, which the option `row` has skipped. */
   #footer: ReadLine | undefined;
+  /** See `RowChanges`. */
+  readonly #sources = new Map<string, string>();
+  /** The only object of a JSON file, if it has proved to be a row. `row` is not called again for it. */
+  #sole: FileLine | undefined;
   #written = 0;
   #bad = 0;
   #skipped = 0;
@@ -348,10 +362,10 @@ class Import {
     this.#report(at, trouble);
   }
 
-  #report({ line, item }: Position, trouble: string | Error): void {
+  #report({ line, item, hint = "" }: Position, trouble: string | Error): void {
     const { onBad } = this.#options;
     const [message, cause] = typeof trouble === "string" ? [trouble] : [trouble.message, trouble];
-    const reason = item === undefined ? message : `${message} (item ${item} of the array)`;
+    const reason = item === undefined ? message + hint : `${message} (item ${item} of the array)`;
     if (onBad === undefined) throw invalidFile(this.#file.name, line, reason, cause);
     this.#bad++;
     onBad({ file: this.#file.name, line, reason });
@@ -361,6 +375,7 @@ class Import {
   async *#batches(): AsyncGenerator<readonly CheckedLine[], undefined> {
     const { nullValue = "", wholeRows = false, trustSchema = false, onProgress, signal } = this.#options;
     const format = formatOf(this.#file.name, this.#options.format);
+    checkLayout(format, this.#options);
     const isCsv = format === "csv";
     const values = new CellValues(this.#definition, {
       style: this.#style,
@@ -369,13 +384,17 @@ class Import {
       findRow: (given) => (wholeRows ? undefined : this.#held(knownPart(this.#definition.schema, given))),
     });
     let isFirst = true;
-    for await (const found of inBatches(this.#lines(format))) {
+    // The rest of such a line may be most of the file.
+    const stops = (line?: FileLine): boolean => line?.trouble === TOO_LONG && this.#options.onBad === undefined;
+    for await (const found of inBatches(this.#lines(format, values), stops)) {
       // Only if this is the whole file, so that no later line can contradict it.
-      if (isCsv && isFirst && found.length < ROWS_PER_TURN) this.#style.presumedMarks &&= /[.,]/;
+      if (isCsv && isFirst && found.length < ROWS_PER_TURN && !stops(found.at(-1)))
+        this.#style.presumedMarks &&= /[.,]/;
       isFirst = false;
-      this.#style.rewritten.clear();
-      const lines = found.flatMap((line) =>
-        this.#mapped(wholeRows ? { ...line, missing: undefined, cut: undefined } : line, isCsv && !wholeRows),
+      const lines = found.flatMap(
+        (line) =>
+          this.#sole ??
+          this.#mapped(wholeRows ? { ...line, missing: undefined, cut: undefined } : line, isCsv && !wholeRows),
       );
       if (format !== "jsonl") values.learn(lines.filter(isRead));
       for (const { row } of lines) noteOrders(row, this.#style.seenOrders);
@@ -387,24 +406,55 @@ class Import {
     return undefined;
   }
 
-  async *#lines(format: FileFormat): AsyncGenerator<readonly FileLine[], undefined> {
-    const { encoding, delimiter, nullValue, row, wholeRows: isIntact, signal } = this.#options;
+  async *#lines(format: FileFormat, values: CellValues): AsyncGenerator<readonly FileLine[], undefined> {
+    const {
+      encoding,
+      delimiter,
+      nullValue,
+      columns,
+      fromLine = 1,
+      arrayAt,
+      row,
+      wholeRows: isIntact,
+      signal,
+    } = this.#options;
     checkAborted(signal);
     const text = readText(this.#file, encoding, (count) => (this.#bytes += count));
     if (format === "jsonl") return yield* readJsonl(text, row !== undefined);
-    if (format === "json") return yield* readJson(text, this.#file.name, row !== undefined);
+    if (format === "json") {
+      const [{ keyFields }, file] = [this.#definition, this.#file.name];
+      const isRow = (line: FileLine): boolean => this.#isSoleRow(line, values);
+      return yield* readJsonFile(text, { file, isMapped: row !== undefined, arrayAt, keyFields, isRow });
+    }
     const onHeader = (mark: string, skipped: number): void => {
       if (!mark.startsWith(",")) this.#style.presumedMarks = undefined;
       this.#skipped += skipped;
     };
     const wanted = row === undefined ? this.#definition.keyFields : undefined;
     const fields = row === undefined ? [...this.#fields, ...this.#definition.fieldNames] : [];
+    const suits = (field: string, cell: string): boolean => suitsField(this.#definition, field, cell);
+    const header = { columns, fromLine, wanted, fields, suits, isIntact, onHeader };
     try {
-      return yield* readCsv(text, { delimiter, nullValue: nullValue || undefined, wanted, fields, isIntact, onHeader });
+      return yield* readCsv(text, { delimiter, nullValue: nullValue || undefined, ...header });
     } catch (error) {
       if (error instanceof CsvTrouble) throw invalidFile(this.#file.name, error.line, error.message, error);
       throw error;
     }
+  }
+
+  /** Whether the option `row` or the schema makes a row of an object that looks like a wrapper. */
+  #isSoleRow(found: FileLine, values: CellValues): boolean {
+    try {
+      const [line] = [this.#mapped(found, false)].flat();
+      this.#skipped = 0;
+      if (line === undefined || !isRead(line)) return false;
+      values.learn([line]);
+      // That is what `String(line.id)` makes of a wrapper.
+      if (!rowKeyText(this.#definition, values.read(line).output).includes("undefined")) this.#sole = line;
+    } catch {
+      // A function for the items need not expect their wrapper.
+    }
+    return this.#sole !== undefined;
   }
 
   /** Applies the option `row`. */
@@ -413,9 +463,9 @@ class Import {
     const refused = (trouble: string): FileLine => ({ line: found.line, row: undefined, trouble });
     const doubt = found.cut ?? found.doubt;
     if (make === undefined || !isRead(found)) return doubt === undefined ? found : refused(doubt);
-    const written = Object.values(found.row);
-    const cells =
-      isPart && replace && !keepOmitted && found.missing === undefined ? watchEmptyCells(found.row) : undefined;
+    const copy = isPart && replace && !keepOmitted && found.missing === undefined ? { ...found.row } : undefined;
+    const changes = new RowChanges(found.row, this.#sources);
+    const cells = copy && watchEmptyCells(found.row, copy);
     let row: AnyRow | undefined;
     try {
       const made = make(found.row, { file: this.#file.name, line: found.line });
@@ -430,16 +480,15 @@ class Import {
       return [];
     }
     if (doubt !== undefined) return refused(doubt);
-    noteRewritten(this.#style, written, row);
     // Two functions may take different counts from one file.
     const { keyFields, fieldNames } = this.#definition;
     this.#file.load?.addValues([...keyFields, ...fieldNames].map((field) => row[field]));
     // Any empty field may come from a cell that a short line lacks.
-    return { ...found, row: { ...row }, cells, missing: found.missing && Object.keys(row) };
+    return { ...found, row: { ...row }, cells, changes, missing: found.missing && Object.keys(row) };
   }
 
   #checked(found: FileLine, values: CellValues, isCsv: boolean): CheckedLine | undefined {
-    const at = { line: found.line, item: found.item };
+    const at = { line: found.line, item: found.item, hint: found.hint };
     if (!isRead(found)) return this.#refuse(at, found.trouble ?? "cannot be read");
     try {
       const read = values.read(found);
@@ -550,11 +599,14 @@ function isRead(line: FileLine): line is ReadLine {
 }
 
 /** Equal batches, so that the formats that are inferred do not depend on how a stream is divided. */
-async function* inBatches(parts: AsyncIterable<readonly FileLine[]>): AsyncGenerator<readonly FileLine[], undefined> {
+async function* inBatches(
+  parts: AsyncIterable<readonly FileLine[]>,
+  stops: (line: FileLine) => boolean,
+): AsyncGenerator<readonly FileLine[], undefined> {
   let batch: FileLine[] = [];
   for await (const lines of parts) {
     for (const line of lines) {
-      if (batch.push(line) < ROWS_PER_TURN) continue;
+      if (batch.push(line) < ROWS_PER_TURN && !stops(line)) continue;
       yield batch;
       batch = [];
     }

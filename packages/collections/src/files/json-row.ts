@@ -1,15 +1,33 @@
 // Reads the JSON text of one row.
 import { jsonTrouble, parseExactJson, valueFromJson } from "@coppice/crdt";
 import { isRecord } from "../copy-of.ts";
-import type { FileLine } from "./file-line.ts";
+import { type FileLine, ROW_CHARS_MAX, TOO_LONG } from "./file-line.ts";
 
 const DEPTH_MAX = 64;
+/** Each takes two bytes of the 1 MiB that a value may have, but about a hundred while it is parsed. */
+const CONTAINERS_MAX = 1 << 19;
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/gi;
 
 type JsonRow = Pick<FileLine, "row" | "trouble" | "undecoded">;
 
+/** Why a text is not worth parsing. Its length alone proves little: escapes shrink, and a schema may drop a long string. */
+export function sizeTrouble(text: string): string | undefined {
+  if (text.length > ROW_CHARS_MAX) return TOO_LONG;
+  if (text.length <= CONTAINERS_MAX) return undefined;
+  let [count, isInString] = [0, false];
+  for (let at = 0; at < text.length; at++) {
+    const char = text[at];
+    if (char === "\\") at++;
+    else if (char === '"') isInString = !isInString;
+    else if (!isInString && (char === "{" || char === "[")) count++;
+  }
+  return count > CONTAINERS_MAX ? `has ${count} objects and arrays, too many for a row of 1 MiB: divide it` : undefined;
+}
+
 /** @param isMapped whether the option `row` gets the result, and may drop or convert the values that cannot be stored */
 export function readJsonRow(text: string, isMapped: boolean): JsonRow {
+  const trouble = sizeTrouble(text);
+  if (trouble !== undefined) return { row: undefined, trouble };
   try {
     const undecoded = isMapped ? new Map<unknown, string>() : undefined;
     const row =
@@ -45,8 +63,11 @@ function decode(json: unknown, undecoded: Map<unknown, string>, depth: number): 
   if (typeof json !== "object" || json === null || depth === DEPTH_MAX) return valueFromJson(json, depth);
   if (Array.isArray(json)) return json.map((item) => decode(item, undecoded, depth + 1));
   const entries = Object.entries(json);
-  const record = (): unknown =>
-    Object.fromEntries(entries.map(([name, item]) => [name, decode(item, undecoded, depth + 1)]));
+  // In place, because a copy would double the memory of a large row.
+  const record = (): unknown => {
+    for (const [name, item] of entries) (json as Record<string, unknown>)[name] = decode(item, undecoded, depth + 1);
+    return json;
+  };
   if (entries.length !== 1 || entries[0]?.[0].startsWith("$") !== true) return record();
   try {
     return valueFromJson(json, depth);

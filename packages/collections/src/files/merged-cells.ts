@@ -2,9 +2,19 @@
 import type { TableDefinition } from "../table/definition.ts";
 import { FILLED, type FileStyle } from "./cell-readings.ts";
 import { CellError } from "./cell-values.ts";
+import { exampleOf } from "./coerced-values.ts";
 import { Unclear } from "./convention.ts";
+import { styleOf } from "./file-style.ts";
 
 type Row = Readonly<Record<string, unknown>>;
+
+/** False for a merged field whose type has no value like this cell. */
+export function suitsField({ fields }: TableDefinition, field: string, cell: string): boolean {
+  const empty: unknown = Object.hasOwn(fields, field) ? fields[field]?.nesting.read(undefined) : undefined;
+  if (empty === undefined) return true;
+  const style = styleOf({});
+  return FILLED.some((read) => typeof exampleOf(read(cell, field, style)) === typeof empty);
+}
 
 /**
  * The values that a line has for merged fields. Throws `CellError`.

@@ -17,6 +17,11 @@ const DELIMITERS = [",", ", ", ";", "; ", "\t", "|"];
 
 export interface CsvOptions extends HeaderNames {
   readonly delimiter: string | undefined;
+  /** The names for a file without a header. */
+  readonly columns: readonly string[] | undefined;
+  readonly fromLine: number;
+  /** False if a cell cannot be a value of a merged field. */
+  readonly suits: (field: string, cell: string) => boolean;
   /** The cell that means null. */
   readonly nullValue: string | undefined;
   /** Called before the first row, with the number of rows above the header. */
@@ -42,7 +47,8 @@ export async function* readCsv(
     yield reader.read(sample, false);
   }
   if (reader !== undefined) yield reader.read("", true);
-  else if (sample.trim() === "") throw new CsvTrouble("is empty: it needs at least a header");
+  else if (sample.trim() === "" && options.columns === undefined)
+    throw new CsvTrouble("is empty: it needs at least a header");
   else yield new CsvReader(parser, sample, options).read(sample, true);
   return undefined;
 }
@@ -53,6 +59,8 @@ class CsvReader {
   readonly #delimiter: string;
   readonly #options: CsvOptions;
   #isFirst = true;
+  /** The rows above the option `fromLine`. */
+  #above = 0;
   #header: Cells | undefined;
   /** The names, up to the last column that has one. */
   #columns: readonly string[] = [];
@@ -75,7 +83,9 @@ class CsvReader {
     // Counted as a line, and read as none.
     if (this.#isFirst) text = text.replace(TOLD, "\n");
     this.#isFirst = false;
-    const rows = this.#cells.read(text, isLast).filter((row) => this.#isRow(row));
+    const all = this.#cells.read(text, isLast).filter((row) => this.#isRow(row));
+    const rows = all.filter(({ line }) => line >= this.#options.fromLine);
+    this.#above += all.length - rows.length;
     const start = this.#header !== undefined || (rows.length === 0 && !isLast) ? 0 : this.#readHeader(rows);
     return rows.slice(start).map((row) => this.#toLine(row));
   }
@@ -88,10 +98,11 @@ class CsvReader {
 
   /** Returns the index of the first row after the header. */
   #readHeader(rows: readonly Cells[]): number {
-    const { wanted, onHeader } = this.#options;
+    const { wanted, onHeader, columns: given } = this.#options;
+    if (given !== undefined) return this.#name(given, rows[0]);
     const header = findHeader(rows, this.#options);
     if (header === undefined) throw describeHeader(rows, wanted ?? []);
-    const columns = columnsOf(header, this.#options);
+    const columns = this.#columnsOf(header, rows.slice(rows.indexOf(header) + 1));
     if (wanted?.every((name) => columns.includes(name)) === false) throw describeHeader([header], wanted);
     this.#header = header;
     this.#columns = columns.slice(0, columns.findLastIndex((name) => name !== "") + 1);
@@ -99,8 +110,33 @@ class CsvReader {
     for (const [index, name] of wanted === undefined ? columns.entries() : [])
       if (name === "" && index > 0) this.#unnamed.set(index, freeName(`column_${index + 1}`, taken));
     this.#quotesAll = this.#cells.quotedCells(header).every((isQuoted, index) => isQuoted || columns[index] === "");
-    onHeader(this.#delimiter, rows.indexOf(header));
+    onHeader(this.#delimiter, this.#above + rows.indexOf(header));
     return rows.indexOf(header) + 1;
+  }
+
+  /** A column of text such as `Votes` is not the counter `votes`. */
+  #columnsOf(header: Cells, rows: readonly Cells[]): readonly string[] {
+    const { fields, suits, nullValue } = this.#options;
+    const unsuited = columnsOf(header, this.#options).filter((field, index) => {
+      const filled = rows
+        .map(({ cells }) => cells[index]?.trim() ?? "")
+        .filter((cell) => cell !== "" && cell !== nullValue);
+      return filled.length > 0 && !filled.some((cell) => suits(field, unescapeCell(cell)));
+    });
+    return columnsOf(header, { ...this.#options, fields: fields.filter((field) => !unsuited.includes(field)) });
+  }
+
+  /** Takes the option `columns` for the header. */
+  #name(columns: readonly string[], first: Cells | undefined): 0 {
+    const { wanted, onHeader } = this.#options;
+    const lacking = wanted?.find((name) => !columns.includes(name));
+    if (lacking !== undefined)
+      throw new TypeError(`columns lacks the key field ${lacking}: add it, or set the option row`);
+    this.#header = { line: 0, cells: columns };
+    this.#columns = columns.slice(0, columns.findLastIndex((name) => name !== "") + 1);
+    this.#quotesAll = first !== undefined && this.#cells.quotedCells(first).every(Boolean);
+    onHeader(this.#delimiter, this.#above);
+    return 0;
   }
 
   #toLine(row: Cells): FileLine {
@@ -116,7 +152,9 @@ class CsvReader {
         : unescapeCell(cells[index] ?? "");
     // Only the option row can use a first column without a name, where data frames write row numbers.
     const entries = columns.flatMap((name, index) =>
-      name === "" && (index > 0 || wanted !== undefined) ? [] : [[name, valueAt(index)] as const],
+      name === "" && (index > 0 || wanted !== undefined || this.#options.columns !== undefined)
+        ? []
+        : [[name, valueAt(index)] as const],
     );
     for (const [index, name] of this.#unnamed) if (cells[index]?.trim()) entries.push([name, valueAt(index)]);
     const isShort = cells.length < columns.length;
@@ -145,6 +183,10 @@ class CsvReader {
   }
 
   #doubtOf({ cells, source = "" }: Cells): string | undefined {
+    if (
+      this.#options.columns?.every((name, at) => name === "" || name.toLowerCase() === cells[at]?.trim().toLowerCase())
+    )
+      return "is a header: omit the option columns, or set fromLine to the line after it";
     const isHeader = cells[0] === this.#header?.cells[0] && source.trimEnd() === this.#header?.source?.trimEnd();
     return isHeader ? "repeats the header" : undefined;
   }
@@ -153,20 +195,44 @@ class CsvReader {
     const columns = this.#columns;
     // In a line that is longer than the header, the cells may have moved.
     const fits = cells.length <= (this.#header?.cells.length ?? 0);
-    const isNamed = (index: number): boolean => (columns[index] ?? "") !== "" || (fits && this.#unnamed.has(index));
+    const given = this.#options.columns;
+    const isNamed = (index: number): boolean =>
+      given?.[index] !== undefined || (columns[index] ?? "") !== "" || (fits && this.#unnamed.has(index));
     const stray = cells.findIndex((cell, index) => index > 0 && !isNamed(index) && cell.trim() !== "");
     if (stray < 0) return undefined;
     const where = `${JSON.stringify(cells[stray]?.slice(0, 80))} is in column ${stray + 1}, which has no name`;
-    return `${where}: name the column in the header, or quote the cell that contains the delimiter`;
+    return `${where}: name the column in the ${given === undefined ? "header" : "option columns"}, or quote the cell that contains the delimiter`;
   }
 }
 
 /** How a file tells Excel what parts its cells. */
 const TOLD = /^"?sep=(.)"?\n/i;
 
+/** The delimiter that gives most rows so many cells. Commas come late, because they are also within numbers. */
+function delimiterOfWidth(parser: Parser, head: string, width: number): string {
+  const found = ["\t", ";", "|", ","].map((mark) => {
+    const outside = head.replaceAll(/"[^"]*"/g, '""');
+    const isPadded = /[,;]/.test(mark) && outside.includes(`${mark} `) && !new RegExp(`${mark}\\S`).test(outside);
+    const delimiter = isPadded ? `${mark} ` : mark;
+    const rows = new CellReader(parser, delimiter).read(head, true).filter(({ cells }) => cells.length > 1);
+    return { delimiter, score: rows.length + rows.filter(({ cells }) => cells.length === width).length };
+  });
+  return found.reduce((best, next) => (next.score > best.score ? next : best), { delimiter: ",", score: 0 }).delimiter;
+}
+
 /** The delimiter by which the header has the columns that are wanted, or else most of the first rows are as wide as it is. */
-function findDelimiter(parser: Parser, sample: string, known: HeaderNames): string {
-  const head = sample.replace(/^\n+/, "").split("\n", SNIFFED_LINES).join("\n");
+function findDelimiter(parser: Parser, sample: string, known: CsvOptions): string {
+  // If the sample ends before that line, the lines above it must do.
+  const head = (
+    sample
+      .split("\n")
+      .slice(known.fromLine - 1)
+      .join("\n") || sample
+  )
+    .replace(/^\n+/, "")
+    .split("\n", SNIFFED_LINES)
+    .join("\n");
+  if (known.columns !== undefined) return delimiterOfWidth(parser, head, known.columns.length);
   const found = DELIMITERS.map((delimiter) => {
     const rows = new CellReader(parser, delimiter).read(head, true).filter(isFilled).slice(0, HEAD_ROWS);
     const header = known.wanted && findHeader(rows, known);

@@ -1,5 +1,5 @@
 /** Reads a JSON array of rows, or objects that follow each other. Only the text of one row is held. */
-import { type FileLine, ROW_CHARS_MAX } from "./file-line.ts";
+import { type FileLine, ROW_CHARS_MAX, TOO_LONG } from "./file-line.ts";
 import { readJsonRow } from "./json-row.ts";
 import { invalidFile } from "./opened-file.ts";
 
@@ -33,7 +33,7 @@ class JsonReader {
   #previous = "";
   #items = 0;
   /** The row that has begun, with its text from earlier parts. */
-  #open: { readonly line: number; text: string } | undefined;
+  #open: { readonly line: number; text: string; isRefused?: true } | undefined;
   #depth = 0;
   #isInString = false;
   #isEscaped = false;
@@ -51,15 +51,20 @@ class JsonReader {
       const char = part.charAt(at);
       // Only the next mark ends a value that is neither an object nor an array.
       if (this.#open !== undefined && this.#depth === 0 && !this.#isInString && (char === "," || char === "]"))
-        rows.push(this.#finish(this.#open.line, this.#open.text + part.slice(from, at)));
+        rows.push(...this.#finish(this.#open.line, this.#open.text + part.slice(from, at)));
       if (this.#open === undefined && this.#begins(char)) [this.#open, from] = [{ line: this.#line, text: "" }, at];
       if (this.#open !== undefined && this.#closes(char))
-        rows.push(this.#finish(this.#open.line, this.#open.text + part.slice(from, at + 1)));
+        rows.push(...this.#finish(this.#open.line, this.#open.text + part.slice(from, at + 1)));
       if (char === "\r" || (char === "\n" && this.#previous !== "\r")) this.#line++;
       this.#previous = char;
     }
-    if (this.#open !== undefined && this.#open.text.length <= ROW_CHARS_MAX) this.#open.text += part.slice(from);
-    return rows;
+    const open = this.#open;
+    if (open === undefined || open.isRefused) return rows;
+    open.text += part.slice(from);
+    if (open.text.length <= ROW_CHARS_MAX) return rows;
+    // At once, because the import may stop here.
+    [open.text, open.isRefused] = ["", true];
+    return [...rows, { line: open.line, item: this.#nextItem(), row: undefined, trouble: TOO_LONG }];
   }
 
   end(): void {
@@ -95,11 +100,14 @@ class JsonReader {
     return false;
   }
 
-  #finish(line: number, text: string): FileLine {
+  #finish(line: number, text: string): FileLine[] {
+    const isRefused = this.#open?.isRefused;
     [this.#open, this.#depth] = [undefined, 0];
-    const item = this.#expected === "object" ? undefined : ++this.#items;
-    if (text.length <= ROW_CHARS_MAX) return { line, item, ...readJsonRow(text, this.#isMapped) };
-    return { line, item, row: undefined, trouble: `is longer than ${ROW_CHARS_MAX} characters` };
+    return isRefused ? [] : [{ line, item: this.#nextItem(), ...readJsonRow(text, this.#isMapped) }];
+  }
+
+  #nextItem(): number | undefined {
+    return this.#expected === "object" ? undefined : ++this.#items;
   }
 
   #broken(reason: string): Error {

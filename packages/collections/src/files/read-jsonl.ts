@@ -1,5 +1,5 @@
 /** Reads JSON Lines: an object on each line. */
-import { type FileLine, ROW_CHARS_MAX } from "./file-line.ts";
+import { type FileLine, ROW_CHARS_MAX, TOO_LONG } from "./file-line.ts";
 import { readJsonRow } from "./json-row.ts";
 import { LineEnds } from "./line-ends.ts";
 
@@ -24,8 +24,7 @@ export async function* readJsonl(
     }
     if (rest.length > ROW_CHARS_MAX) {
       // What follows of this line is passed over.
-      if (!isTooLong)
-        read.push({ line: line + 1, row: undefined, trouble: `is longer than ${ROW_CHARS_MAX} characters` });
+      if (!isTooLong) read.push({ line: line + 1, row: undefined, trouble: TOO_LONG });
       isTooLong = true;
       rest = "";
     }

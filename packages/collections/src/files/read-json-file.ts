@@ -1,0 +1,84 @@
+// Decides where a JSON file has its rows: at the top, or in an array within an object.
+import { type FileLine, ROW_CHARS_MAX } from "./file-line.ts";
+import { readJsonRow, sizeTrouble } from "./json-row.ts";
+import { JsonWrapper } from "./json-wrapper.ts";
+import { invalidFile } from "./opened-file.ts";
+import { readJson } from "./read-json.ts";
+
+/** The rows of one part are parsed together. */
+const PART_CHARS = 1 << 16;
+
+export interface JsonOptions {
+  readonly file: string;
+  readonly isMapped: boolean;
+  readonly arrayAt: string | undefined;
+  readonly keyFields: readonly string[];
+  /** Whether the only object of the file makes a row, although it lacks a key field. */
+  isRow(line: FileLine): boolean;
+}
+
+/** The rows of a text that comes in parts, in batches. Throws `INVALID_FILE`. */
+export async function* readJsonFile(
+  texts: AsyncIterable<string>,
+  options: JsonOptions,
+): AsyncGenerator<readonly FileLine[], undefined> {
+  const { file, isMapped, arrayAt } = options;
+  const [parts, first, head] = [inParts(texts), new JsonWrapper(), [] as string[]];
+  try {
+    for (let length = 0; arrayAt === undefined && length <= ROW_CHARS_MAX;) {
+      const { value: part } = await parts.next();
+      if (part === undefined) break;
+      head.push(part);
+      length += part.length;
+      first.read(part);
+      if (first.state === "followed" || first.arrays.has("")) break;
+    }
+    const mayWrap = first.state !== "followed" && first.names.size > 0;
+    const path = mayWrap ? wrappedPath(first, head.join(""), options) : arrayAt;
+    const all = (async function* (): AsyncGenerator<string> {
+      yield* head.splice(0);
+      yield* parts;
+    })();
+    if (path !== undefined) return yield* readJson(unwrap(all, path, file), file, isMapped);
+    const hint = mayWrap && first.candidates.length > 0 ? `; if the rows are within it, ${remedy(first)}` : undefined;
+    for await (const lines of readJson(all, file, isMapped))
+      yield hint === undefined ? lines : lines.map((line) => ({ ...line, hint }));
+    return undefined;
+  } finally {
+    await parts.return(undefined);
+  }
+}
+
+/** An object that can be a row is one. */
+function wrappedPath(object: JsonWrapper, text: string, options: JsonOptions): string | undefined {
+  const path = object.evident;
+  if (path === undefined || options.keyFields.every((field) => object.names.has(field))) return undefined;
+  if (sizeTrouble(text) !== undefined) return path;
+  const line = text.slice(0, text.indexOf("{")).split(/\r\n?|\n/).length;
+  return options.isRow({ line, ...readJsonRow(text, options.isMapped) }) ? undefined : path;
+}
+
+async function* inParts(texts: AsyncIterable<string>): AsyncGenerator<string, undefined> {
+  for await (const text of texts)
+    for (let at = 0; at < text.length; at += PART_CHARS) yield text.slice(at, at + PART_CHARS);
+  return undefined;
+}
+
+async function* unwrap(parts: AsyncIterable<string>, path: string, file: string): AsyncGenerator<string> {
+  const wrapper = new JsonWrapper(path);
+  const broken = (reason: string): Error => invalidFile(file, undefined, reason);
+  for await (const part of parts) {
+    const text = wrapper.read(part);
+    if (wrapper.arrays.has("")) throw broken("is an array itself: omit the option arrayAt");
+    if (wrapper.state === "followed")
+      throw broken("has more text after the object with its rows: import each object separately");
+    yield text;
+  }
+  if (wrapper.state === "open") throw broken("lacks the } of its object: the file seems to be truncated");
+  if (!wrapper.arrays.has(path)) throw broken(`has no array at ${JSON.stringify(path)}: ${remedy(wrapper)}`);
+}
+
+function remedy({ candidates }: JsonWrapper): string {
+  const paths = candidates.slice(0, 5).map((path) => JSON.stringify(path));
+  return `set the option arrayAt to ${paths.join(" or ") || "the name of an array of objects"}`;
+}
