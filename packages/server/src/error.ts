@@ -37,6 +37,7 @@ export type ServerErrorCode =
   /** The `Origin` header names no origin that was allowed. */
   | "ORIGIN_NOT_ALLOWED"
   /** `If-Match` or `If-None-Match` names another state than the group has; nothing was changed. */
+  | "OVERLOADED"
   | "PRECONDITION_FAILED"
   /** Too many requests, messages, watchers, or rejected tokens. */
   | "RATE_LIMITED"

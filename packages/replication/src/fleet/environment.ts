@@ -12,7 +12,9 @@ import type { Health } from "./health.ts";
 import type { Ties } from "./ties.ts";
 
 export type FleetCounts = {
-  -readonly [Name in Exclude<keyof FleetStats, "followed" | "unavailable" | "isStalled" | "reloads">]: number;
+  -readonly [
+    Name in Exclude<keyof FleetStats, "followed" | "loading" | "unavailable" | "isStalled" | "reloads">
+  ]: number;
 };
 
 export interface FleetEnvironment {

@@ -23,6 +23,7 @@ import { Follower } from "./follower.ts";
 import { GroupReader } from "./group-reader.ts";
 import { Health } from "./health.ts";
 import { Notes } from "./notes.ts";
+import { PacedLoads } from "./paced-loads.ts";
 import { Polls } from "./polls.ts";
 import { RevocationWaits } from "./revocation-waits.ts";
 import { Rounds } from "./rounds.ts";
@@ -98,6 +99,7 @@ export class FleetServer implements Fleet {
       now: options.now,
       notice: (...what) => driver.notice(...what),
     };
+    core.table.pacing = new PacedLoads((load) => core.table.admission?.admit(load), environment);
     this.#claims = new Claims(environment, (key) => this.follower.doubt(this.follower.follow(key), true));
     this.follower = new Follower(environment, new GroupReader(environment, this.#claims));
     this.notes = new Notes(environment, this.follower, (resolve) => this.#rounds.wait({ resolve }));
@@ -148,9 +150,10 @@ export class FleetServer implements Fleet {
   }
 
   stats(): FleetStats {
-    const { size, failed } = this.follower;
+    const { size, failed, loading } = this.follower;
     return {
       followed: size,
+      loading,
       unavailable: failed.size,
       isStalled: this.isStalled,
       reloads: this.#eras.count,

@@ -48,7 +48,7 @@ export class Follower {
   readonly #stale = new Set<Followed>();
   /** Those of them that the last round has had to leave out. */
   readonly #behind = new Set<Followed>();
-  /** Groups that wait for memory, or that the core is still decoding. */
+  /** Groups that wait for their turn or for memory, or that the core is still decoding. */
   readonly #restoring = new Set<Followed>();
 
   constructor(environment: FleetEnvironment, reader: GroupReader) {
@@ -59,6 +59,10 @@ export class Follower {
 
   get size(): number {
     return this.#groups.size;
+  }
+
+  get loading(): number {
+    return this.#restoring.size;
   }
 
   get isEmpty(): boolean {

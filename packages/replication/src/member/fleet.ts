@@ -11,6 +11,8 @@ export interface FleetStats {
   readonly followed: number;
   /** Those of them that the database cannot read or write. */
   readonly unavailable: number;
+  /** Those that were read, and are not decoded yet. */
+  readonly loading: number;
   /** Whether reads or commits have made no progress for five seconds. */
   readonly isStalled: boolean;
   /** When the last poll succeeded, in Unix milliseconds; 0 before the first. */

@@ -86,6 +86,7 @@ const CODES: ReadonlyMap<string, number> = new Map([
   ["RELAY_LIMITED", EXIT.unavailable],
   ["MEMORY_SHORT", EXIT.unavailable],
   ["RESTORE_PENDING", EXIT.unavailable],
+  ["OVERLOADED", EXIT.unavailable],
   ["STORAGE_FAILED", EXIT.unavailable],
   ["TIMEOUT", EXIT.unavailable],
 ]);

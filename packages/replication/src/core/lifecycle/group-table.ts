@@ -117,6 +117,8 @@ export class GroupTable {
   declare isUnlisted?: (domain: string) => boolean;
   /** Without it, every group is decoded as soon as it is read. */
   declare admission: LoadAdmission | undefined;
+  /** In a fleet, the queue in front of the admission. */
+  declare pacing: Pick<LoadAdmission, "admit"> | undefined;
   readonly #environment: GroupTableEnvironment;
   readonly #types = new Map<string, AnyCrdtType>();
   readonly #unlocked = new WeakMap<Group, AnyCrdtType>();
@@ -310,7 +312,7 @@ export class GroupTable {
     };
     if (this.admission === undefined) return run();
     const refuse = (error: Error): void => void (isMemoryShort(error) && this.loadFailed(group, error));
-    this.admission.admit({ id: group.id, bytes: storedBytes(stored), isWanted, run, refuse });
+    (this.pacing ?? this.admission).admit({ id: group.id, bytes: storedBytes(stored), isWanted, run, refuse });
   }
 
   #decode(group: Group, engine: GroupEngine, stored: StoredGroup): void {

@@ -10,6 +10,7 @@ import type { Grant } from "../../auth/grant.ts";
 import { SharedSessions } from "../../auth/shared-sessions.ts";
 import { SharedTokens, TOKEN_KIND } from "../../auth/shared-tokens.ts";
 import type { TokenStore } from "../../auth/token-store.ts";
+import { ServerError } from "../../error.ts";
 
 const WAIT_MS = 10_000;
 /** How long a request that needs no group waits for news of tokens. */
@@ -52,9 +53,14 @@ export class FleetServer {
     return server;
   }
 
-  /** Afterwards the group, the tokens and the rights are current. Rejects with `STORAGE_FAILED`. */
+  /** Afterwards the group, the tokens and the rights are current. Rejects with `STORAGE_FAILED` or `OVERLOADED`. */
   async find(id: GroupId): Promise<void> {
-    await this.#within(WAIT_MS, (signal) => this.#fleet.find(id, signal));
+    const wait = (): Promise<void> => this.#within(WAIT_MS, (signal) => this.#fleet.find(id, signal));
+    // A queue that moves is worth a longer wait than a silent database. The load keeps its place.
+    await wait().catch((error: unknown) => {
+      if (error instanceof ServerError && error.code === "OVERLOADED") return wait();
+      throw error;
+    });
   }
 
   /** An `open` that `fn` calls at once skips its own look-up, which the request has already made. */
@@ -157,7 +163,15 @@ export class FleetServer {
   }
 
   #within<Result>(ms: number, wait: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
-    const late = (): Error => new ReplicationError("STORAGE_FAILED", `the database did not respond within ${ms} ms`);
+    const late = (): Error => {
+      const { isStalled, loading } = this.stats();
+      return isStalled || loading === 0
+        ? new ReplicationError("STORAGE_FAILED", `the database did not respond within ${ms} ms`)
+        : new ServerError(
+            "OVERLOADED",
+            `this server is overloaded (groups to load: ${loading}); try again, or add servers`,
+          );
+    };
     return withTimeout(ms, late, [this.#closed], wait);
   }
 }

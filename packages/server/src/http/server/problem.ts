@@ -84,6 +84,7 @@ const STATUS: { readonly [code: string]: number | undefined } = {
   ORIGIN_NOT_ALLOWED: 403,
   OUTCOME_UNKNOWN: 503,
   OUT_OF_REACH: 409,
+  OVERLOADED: 503,
   ACCESS_UNAVAILABLE: 503,
   PRECONDITION_FAILED: 412,
   RATE_LIMITED: 429,
@@ -164,5 +165,6 @@ function fromFastify(error: Partial<FastifyError>): Problem | undefined {
 
 function problem(code: ErrorCode, detail: string, fallback = UNAVAILABLE): Problem {
   const title = code.charAt(0) + code.slice(1).toLowerCase().replaceAll("_", " ");
-  return { type: `urn:coppice:error:${code}`, title, status: STATUS[code] ?? fallback, code, detail };
+  const retry = code === "OVERLOADED" && { retryAfterSeconds: 1 };
+  return { type: `urn:coppice:error:${code}`, title, status: STATUS[code] ?? fallback, code, detail, ...retry };
 }
