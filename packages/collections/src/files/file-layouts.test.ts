@@ -67,7 +67,7 @@ describe("the options columns and fromLine", () => {
   it.each<[string, Options]>([
     ["a,1.5\nb,2.5", { columns }],
     ["a;1,5\r\nb;2,5\r\n", { columns }],
-    ["1, a, x, 1.5, y\n2, b, x, 2.5, y\n", { columns: ["", "id", "", "v", ""] }],
+    ["1, a, x, 1.5, y\n2, b,x, 2.5, y\n", { columns: ["", "id", "", "v", ""] }],
     ["a\t1.5\nb\t2.5\n", { columns: ["key", "v"], row: ({ key, v }) => ({ id: key, v }) }],
     ["Key,Amount\na,1.5\nb,2.5\n", { columns, fromLine: 2 }],
     ["Account,1,2\nid;v\na;1,5\nb;2,5\n", { fromLine: 2, row: (line) => line }],
@@ -78,6 +78,7 @@ describe("the options columns and fromLine", () => {
   it.each<[string, Options, string]>([
     ["a,1,2\n", { columns }, "in the option columns"],
     ["ID,v\na,1\n", { columns }, "is a header"],
+    ["", { columns, replace: true }, "is empty"],
     ["a,1\n", {}, "needs the option columns"],
     ["a,1\n", { columns: ["key", "v"] }, "lacks the key field id"],
     ["a,1\n", { columns: ["id", "id"] }, "different names"],

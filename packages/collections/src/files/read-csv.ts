@@ -47,8 +47,8 @@ export async function* readCsv(
     yield reader.read(sample, false);
   }
   if (reader !== undefined) yield reader.read("", true);
-  else if (sample.trim() === "" && options.columns === undefined)
-    throw new CsvTrouble("is empty: it needs at least a header");
+  else if (sample.trim() === "")
+    throw new CsvTrouble(`is empty: it needs at least a ${options.columns === undefined ? "header" : "row"}`);
   else yield new CsvReader(parser, sample, options).read(sample, true);
   return undefined;
 }
@@ -212,7 +212,7 @@ const TOLD = /^"?sep=(.)"?\n/i;
 function delimiterOfWidth(parser: Parser, head: string, width: number): string {
   const found = ["\t", ";", "|", ","].map((mark) => {
     const outside = head.replaceAll(/"[^"]*"/g, '""');
-    const isPadded = /[,;]/.test(mark) && outside.includes(`${mark} `) && !new RegExp(`${mark}\\S`).test(outside);
+    const isPadded = /[,;]/.test(mark) && 2 * outside.split(`${mark} `).length > outside.split(mark).length + 1;
     const delimiter = isPadded ? `${mark} ` : mark;
     const rows = new CellReader(parser, delimiter).read(head, true).filter(({ cells }) => cells.length > 1);
     return { delimiter, score: rows.length + rows.filter(({ cells }) => cells.length === width).length };
