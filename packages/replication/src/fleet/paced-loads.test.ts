@@ -1,24 +1,21 @@
-import { lwwMap } from "@coppice/crdt";
-import { memoryFleet } from "@coppice/storage/fleet";
 import { expect, test } from "vitest";
-import { createNode } from "../index.ts";
+import type { FleetEnvironment } from "./environment.ts";
+import { PacedLoads } from "./paced-loads.ts";
 
-test("large groups are decoded one after the other, and a small one passes them", async () => {
-  const [database, plain, applied] = [memoryFleet(), lwwMap<string>(), [] as string[]];
-  const names = ["A", "B", "C", "small"];
-  await using writer = await createNode({ fleet: database.journal() });
-  for (const name of names) {
-    const map = await writer.open([name], plain);
-    for (const key of ["x", "y"])
-      await map.mutate((draft) => draft.set(key, name === "small" ? name : name.repeat(9000)), { ack: "log" });
-  }
-  const apply: typeof plain.apply = (state, operation, ...rest) => {
-    const result = plain.apply(state, operation, ...rest);
-    applied.push(/small|A(?=AA)|B(?=BB)|C(?=CC)/.exec(JSON.stringify(plain.value(state)))?.[0] ?? "");
-    return result;
-  };
-  const type = { ...plain, apply };
-  await using reader = await createNode({ fleet: database.journal(), limits: { stepBytesMax: 4096 } });
-  await Promise.all(names.map((name) => reader.open([name], type)));
-  expect(applied.join(" ")).toBe("A small small A B B C C");
+test("large loads run in turn, smaller ones pass them, and the bytes that wait are bounded", async () => {
+  const [begun, ended, stop] = [[] as string[], new Set<string>(), new AbortController()];
+  const limits = { stepBytesMax: 1e5 } as FleetEnvironment["limits"];
+  const loads = new PacedLoads((load) => load.run(), { limits, ended: stop.signal });
+  const add = (name: string, bytes: number): void =>
+    loads.admit({ id: [name], bytes, isWanted: () => !ended.has(name), run: () => void begun.push(name), refuse() {} });
+  for (const name of ["a", "b", "c"]) add(name, 1e7);
+  add("small", 100);
+  expect(begun).toEqual(["a", "small"]);
+  add("medium", 5e4);
+  await expect.poll(() => begun.slice(2), { timeout: 60_000 }).toEqual(["medium"]);
+  ended.add("a");
+  await expect.poll(() => begun.slice(3), { timeout: 60_000 }).toEqual(["b"]);
+  add("huge", 13e7);
+  expect(begun.slice(4)).toEqual(["c"]);
+  stop.abort();
 });
