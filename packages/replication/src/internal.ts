@@ -1,6 +1,13 @@
 // What the other packages of this project need of a node beyond its public API. Any version may change it.
 import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
-import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
+import {
+  type GroupId,
+  decodeGroupKey,
+  domainOf,
+  encodeGroupId,
+  encodeGroupPrefix,
+  formatGroupId,
+} from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
 import { asProvisional } from "./client/rebase/provisional-engine.ts";
 import { type Preview, previews } from "./access/permissions/previews.ts";
@@ -10,6 +17,7 @@ import { type ListDemand, knowBelowInTime, listDemand } from "./keys/timed-listi
 import { type BaseNode, roleOf } from "./node/base-node.ts";
 import type { MutateOptions } from "./replica/write.ts";
 import type { Role } from "./node/role.ts";
+import { policyOf } from "./node/settings.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
 import { knowBelow, selectBelow } from "./tabs/through-holder.ts";
@@ -106,6 +114,11 @@ class Internals {
   /** Whether a server judges the node's writes. */
   get isClient(): boolean {
     return this.#role.driver.isClient;
+  }
+
+  /** Whether the keys of a group have a lifetime on this node. */
+  expires(id: GroupId): boolean {
+    return policyOf(this.#role.driver.options, domainOf(id), encodeGroupId(id)).expireAfterMs !== undefined;
   }
 
   /** See {@link Role.isBehind}. */

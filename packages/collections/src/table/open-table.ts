@@ -506,7 +506,7 @@ type BulkWrite = TableWrite<AnyRow | undefined>;
 
 /** Opens no write for an unchanged row, because that needs the permission and leaves a version stamp. */
 function writeIfChanged(author: Author, group: TableGroup, text: string, write: RowWrite): BulkWrite {
-  const isSkipped = !group.hasUnconfirmed && isNeedless(group, text, write);
+  const isSkipped = !group.hasUnconfirmed && !group.expires && isNeedless(group, text, write);
   return isSkipped ? nothingWritten([group], undefined) : writeOne(author, group, text, write);
 }
 

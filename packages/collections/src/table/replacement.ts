@@ -70,7 +70,7 @@ export class Replacement {
     }
     // Opening a write needs the permission and leaves a version stamp, even if no row of the group differs.
     for (const [key, { group, write }] of planned)
-      if (!group.hasUnconfirmed && isNeedless(group, key, write)) planned.delete(key);
+      if (!group.hasUnconfirmed && !group.expires && isNeedless(group, key, write)) planned.delete(key);
     const unconfirmed = [...store.groups].filter((group) => group.hasUnconfirmed);
     return transactWhole(() => {
       // It also relies on the absence of all other rows.

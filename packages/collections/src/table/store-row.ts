@@ -57,6 +57,7 @@ export function storeRow(
     mutator.delete(key);
     differs = mutator.set(key, row as StoredRow);
   }
+  if (!differs && group.expires) mutator.rewrite?.(key);
   if (initial === undefined) return differs;
   const fields = mutator.at(key);
   for (const [field, value] of initial) fromJSON(typeOf(field), fields[field], value);

@@ -54,7 +54,9 @@ export class TableGroup {
   readonly #definition: TableDefinition;
   /** Whether this node is a client, or a tab of one. */
   readonly isJudged: boolean;
-  /** Whether a row that is equal to the shown one can be another object: it is computed, or a client has repeated it. */
+  /** Whether its rows have a lifetime on this node. A write of an equal row then refreshes it. */
+  readonly expires: boolean;
+  /** Whether a row that is equal to the shown one can be another object: it is computed, or was written again. */
   readonly #isMade: boolean;
   readonly #all: Set<TableGroup>;
   readonly #onConflict: (group: TableGroup, row: AnyRow, key: string) => void;
@@ -75,8 +77,12 @@ export class TableGroup {
     this.#replica = replica;
     this.#definition = table.definition;
     this.isJudged = hasUnconfirmed(replica) !== undefined;
+    this.expires = internalsOf(node).expires(this.id);
     this.#isMade =
-      this.isJudged || this.#definition.read !== undefined || Object.keys(this.#definition.fields).length > 0;
+      this.isJudged ||
+      this.expires ||
+      this.#definition.read !== undefined ||
+      Object.keys(this.#definition.fields).length > 0;
     this.#onConflict = onConflict;
     // This throws for a group that cannot be read, so it comes before anything that `close` would have to undo.
     replica.onDelete(() => this.#deleted());

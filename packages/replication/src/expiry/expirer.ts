@@ -1,11 +1,14 @@
 // Marks the groups that change, and sweeps each when one of its marks is a lifetime old.
+import { type KeyAges, keyAges } from "@coppice/crdt";
 import { decodeGroupKey, domainOf, formatGroupId } from "@coppice/storage";
 import { backoffMs, nextTurn } from "@coppice/storage/basics";
 import type { GroupView } from "../core/directory/group.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import type { Role } from "../node/role.ts";
 import { policyOf } from "../node/settings.ts";
 import { DueQueue } from "./due-queue.ts";
 import { Marks } from "./marks.ts";
+import { Removals } from "./removals.ts";
 import type { Site } from "./site.ts";
 import { EXPIRING, sweep } from "./sweep.ts";
 
@@ -35,6 +38,7 @@ export class Expirer {
   /** The groups of which earlier runs have removed every key, until they were compared with their marks. */
   readonly #finished = new Map<string, Marks>();
   readonly #changed = new Set<string>();
+  readonly #removals = new WeakMap<Marks, Removals>();
   readonly #failures = new Map<string, number>();
   readonly #noticedAt = new Map<string, number>();
   #sweeps = 0;
@@ -74,8 +78,33 @@ export class Expirer {
   }
 
   readonly #noteChange = (key: string): void => {
-    if (this.#prefixes.some((prefix) => key.startsWith(prefix))) this.#changed.add(key);
+    if (!this.#prefixes.some((prefix) => key.startsWith(prefix))) return;
+    this.#changed.add(key);
+    const engine = this.#role.driver.core.groups.view(key)?.engine;
+    const removals = engine && this.#removalsOf(engine);
+    if (engine !== undefined && removals?.isFarBehind(engine) === true) removals.read(engine);
   };
+
+  /** Undefined if no removal can matter: the values have no parts, or no key has an age yet. */
+  #removalsOf(group: Pick<GroupView, "key" | "epoch" | "typeName" | "vector">): Removals | undefined {
+    const marks = this.#marks.get(group.key);
+    if (marks?.epoch !== group.epoch || group.typeName === "lwwmap" || marks.describes(group)) return undefined;
+    const removals = this.#removals.get(marks) ?? new Removals(marks.versionAt(Infinity));
+    this.#removals.set(marks, removals);
+    return removals;
+  }
+
+  /** False while the group has to be loaded for that, as after a crash, or after a write at another server of a fleet. */
+  #readRemovals(view: GroupView, removals: Removals): boolean {
+    if (view.engine !== undefined) removals.read(view.engine);
+    if (removals.hasRead(view.vector)) return true;
+    const { core } = this.#role.driver;
+    const group = core.groups.get(view.key);
+    if (group?.phase === "stored" && group.failure === undefined) core.table.load(group, undefined, false);
+    if (group?.failure === undefined) return false;
+    removals.isIncomplete = true;
+    return true;
+  }
 
   /** Call every `TICK_MS`. */
   async tick(): Promise<void> {
@@ -95,9 +124,13 @@ export class Expirer {
   #mark(key: string, intervalMs: number): void {
     const [lifetimeMs, former] = [this.#lifetimeOf(key), this.#marks.get(key)];
     if (lifetimeMs === undefined) return void this.#changed.delete(key);
-    const [at, stepMs] = [this.#site.latest(), lifetimeMs / STEPS];
-    if (at === undefined || at - (former?.latestAt ?? -Infinity) < Math.min(intervalMs, stepMs)) return;
     const [group, finished] = [this.#role.driver.core.groups.view(key), this.#finished.get(key)];
+    const removals = group && this.#removalsOf(group);
+    if (group !== undefined && removals !== undefined && !this.#readRemovals(group, removals)) return;
+    const [at, stepMs] = [this.#site.latest(), lifetimeMs / STEPS];
+    if (at === undefined) return;
+    if (removals?.isIncomplete === true) former?.postpone(at);
+    else if (at - (former?.latestAt ?? -Infinity) < Math.min(intervalMs, stepMs)) return;
     this.#changed.delete(key);
     this.#finished.delete(key);
     if (group === undefined || group.isEmpty) return finished && this.#site.save(key, undefined);
@@ -107,7 +140,11 @@ export class Expirer {
     }
     if (finished?.describes(group) === true) return;
     const marks = former?.epoch === group.epoch ? former : new Marks(group.epoch);
-    if (!marks.add(group.vector, at, stepMs)) return;
+    // A key that is gone, or has a new part, needs no entry.
+    const ages = removals && group.engine && keyAges(group.engine.type, group.engine.state, marks.versionAt(Infinity));
+    const shrunk = new Set([...(removals?.keys ?? [])].filter((each) => ages?.isOld(each) !== false));
+    this.#removals.delete(marks);
+    if (!marks.add(group.vector, at, stepMs, shrunk)) return;
     this.#site.save(key, marks);
     if (former === undefined) this.#schedule(key, marks);
     else this.#marks.set(key, marks);
@@ -158,7 +195,7 @@ export class Expirer {
     const ageMs = this.#ageAtTurn(group);
     const [cutoff, oldestAt = 0] = [this.#site.now() - ageMs, marks.oldestAt];
     if (oldestAt > cutoff) return oldestAt + ageMs;
-    const emptyAt = await sweep(this.#role, this.#site, group, marks.versionAt(cutoff));
+    const emptyAt = await sweep(this.#role, this.#site, group, (engine) => this.#ages(engine, marks, cutoff));
     marks.dropUntil(cutoff);
     if (!this.#isRunning || this.#marks.get(key) !== marks) return undefined;
     // Otherwise the removals would get a mark, and the empty group would be loaded once more.
@@ -169,6 +206,21 @@ export class Expirer {
     }
     this.#site.save(key, marks);
     return undefined;
+  }
+
+  /** Also considers the events that have no mark yet. */
+  #ages(engine: GroupEngine, marks: Marks, cutoff: number): KeyAges | undefined {
+    const removals = this.#removalsOf(engine);
+    removals?.read(engine);
+    if (removals?.isIncomplete === true) {
+      this.#changed.add(engine.key);
+      throw new Error("this node is still catching up with the group");
+    }
+    const [ages, refreshed] = [
+      keyAges(engine.type, engine.state, marks.versionAt(cutoff)),
+      marks.refreshedAfter(cutoff),
+    ];
+    return ages && { ...ages, isOld: (key) => ages.isOld(key) && !refreshed.has(key) && !removals?.keys.has(key) };
   }
 
   #ageAtTurn(group: GroupView): number {

@@ -1,7 +1,19 @@
 // Expiry between real nodes. Lifetimes are an hour, and the tests move the wall clocks.
-import { gCounter, lwwMap, lwwRegister, orLog, orMap, pnCounter, rowMap, struct } from "@coppice/crdt";
+import {
+  gCounter,
+  jsonMap,
+  list,
+  lwwMap,
+  lwwRegister,
+  orLog,
+  orMap,
+  orSet,
+  pnCounter,
+  rowMap,
+  struct,
+} from "@coppice/crdt";
 import { SimulatedDisk } from "@coppice/storage/testing";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { createClient } from "../create-client.ts";
 import { createNode } from "../create-node.ts";
 import { FleetLab } from "../fleet/fleet.test-support.ts";
@@ -30,12 +42,12 @@ async function marked(node: Node): Promise<void> {
     return note && JSON.parse(new TextDecoder().decode(note.bytes))[3];
   };
   const events = () => [...driverOf(node).core.groups.views()][0]?.vector.total() ?? -1;
-  // oxlint-disable-next-line vitest/no-standalone-expect -- called from tests only
-  await expect.poll(async () => (await total()) === events(), PATIENT).toBe(true);
+  await vi.waitUntil(async () => (await total()) === events(), PATIENT);
 }
 
 const RECORDS = orMap(struct({ name: lwwRegister<string>(), log: orLog<number>() }));
 const ROWS = rowMap({ visits: pnCounter });
+const CARTS = orMap(orSet<string>());
 // oxlint-disable-next-line typescript/no-explicit-any -- each case has a mutator of its own
 type Case = [string, any, (map: any, key: string) => unknown, (map: any) => unknown, unknown];
 
@@ -55,6 +67,34 @@ test.concurrent.for<Case>([
     (map, key) => (map.stamp(2, 2), map.set(key, { n: 1 })),
     (map) => map.at("kept").visits.increment(),
     { n: 1, visits: 1 },
+  ],
+  [
+    "a set that shrinks",
+    CARTS,
+    (map, key) => ["a", "b"].forEach((item) => map.at(key).add(item)),
+    (map) => map.at("kept").delete("b"),
+    ["a"],
+  ],
+  [
+    "a list that shrinks",
+    orMap(list()),
+    (map, key) => ["a", "b"].forEach((item) => map.at(key).push(item)),
+    (map) => map.at("kept").delete(1),
+    ["a"],
+  ],
+  [
+    "JSON that shrinks",
+    jsonMap,
+    (map, key) => map.set([key], { a: { b: 1, c: 2 } }),
+    (map) => map.delete(["kept", "a", "c"]),
+    { a: { b: 1 } },
+  ],
+  [
+    "a row whose set is cleared",
+    rowMap({ items: orSet() }),
+    (map, key) => (map.set(key, { n: 1 }), map.at(key).items.add("a")),
+    (map) => map.at("kept").items.clear(),
+    { n: 1, items: [] },
   ],
 ])(
   "%s expires a lifetime after the last write to any part of it",
@@ -194,6 +234,75 @@ test("a fleet goes by the database's clock, and a new server continues with the 
   lab.aheadMs = 1.1 * HOUR;
   await lab.fleetServer("third", after(HOUR));
   await expect.poll(() => keysOf(map), PATIENT).toEqual(["new"]);
+});
+
+/** Opens two carts with tea. `browse` leaves no trace in the state. */
+async function openCarts(node: Node) {
+  const carts = await node.open(ID, CARTS);
+  await carts.mutate((map) => ["busy", "idle"].forEach((key) => map.at(key).add("tea")));
+  const browse = async () => {
+    await carts.mutate((map) => map.at("busy").add("jam"));
+    await carts.mutate((map) => map.at("busy").delete("jam"));
+  };
+  return { carts, browse };
+}
+
+test.concurrent.for(["stop", "crash"])("a removal still counts after a %s", async (end, { expect }) => {
+  const [time, disk] = [clock(), new SimulatedDisk()];
+  const start = () => createNode({ ...after(HOUR), now: time.now, storage: disk.backend() });
+  {
+    await using first = await start();
+    const { browse } = await openCarts(first);
+    await marked(first);
+    time.aheadMs = 0.5 * HOUR;
+    await ticks();
+    if (end === "crash") driverOf(first).core.pipeline.note = () => undefined as never;
+    await browse();
+  }
+  time.aheadMs = 1.1 * HOUR;
+  await using node = await start();
+  await marked(node);
+  await ticks();
+  const carts = await node.open(ID, CARTS);
+  expect(keysOf(carts)).toContain("busy");
+  time.aheadMs = 2.3 * HOUR;
+  await expect.poll(() => keysOf(carts), PATIENT).toEqual([]);
+});
+
+test.concurrent.for([
+  ["events", {}],
+  ["a state", { tailBytesMax: 1 }],
+] as const)(
+  "one of two members expires no cart alone, nor after it has caught up by %s",
+  async ([, limits], { expect }) => {
+    await using grove = new Grove({ halfOpenMs: 100 });
+    const a = await grove.start("a", [], { limits, types: [CARTS] });
+    const b = await grove.start("b", ["a"], { ...after(3000), types: [CARTS] });
+    const { carts, browse } = await openCarts(a);
+    await marked(b);
+    grove.network.partition("a", "b");
+    await (await b.open(["sessions", "witness"], MAP)).mutate((map) => map.set("k", 1));
+    await browse();
+    await expect.poll(() => expired(b), PATIENT).toBe(1);
+    const healedAt = performance.now();
+    grove.network.heal();
+    await expect.poll(() => keysOf(carts), PATIENT).toEqual([]);
+    // A busy machine can only make it later.
+    expect(performance.now() - healedAt).toBeGreaterThan(3000);
+  },
+);
+
+test("a removal at another server of a fleet refreshes its key, and no other", async () => {
+  await using lab = new FleetLab();
+  await lab.fleetServer("first", after(HOUR));
+  const { carts, browse } = await openCarts(await lab.fleetServer("writer"));
+  const journal = await lab.journal();
+  await expect.poll(() => journal.listKept("expiry", { limit: 9 }), PATIENT).toHaveLength(1);
+  await lab.stop("first");
+  await browse();
+  lab.aheadMs = 1.1 * HOUR;
+  await lab.fleetServer("second", after(HOUR));
+  await expect.poll(() => keysOf(carts), PATIENT).toEqual(["busy"]);
 });
 
 test("other types raise one notice, and bad options are refused", async () => {

@@ -8,11 +8,15 @@ const FORMAT = 1;
 interface Mark {
   at: number;
   readonly events: Record<Actor, number>;
+  /** The keys whose latest event is among these, and has only removed a part of the value. */
+  keys?: string[] | undefined;
+  readonly isPostponed?: true;
 }
 
 /**
  * A *mark* pairs a time of this node with the version vector that a group had then. A key is older than a mark if that vector has all
- * writes of its value. So ages do not depend on the clocks of writers, and counters, which store no times, have an age too.
+ * writes of its value, and no later mark names it. So ages do not depend on the clocks of writers, and counters, which store no times,
+ * have an age too.
  */
 export class Marks {
   readonly epoch: number;
@@ -55,18 +59,38 @@ export class Marks {
   }
 
   /** The marks within one step become one, with the latest of their times. Returns whether the vector has new events. */
-  add(vector: VersionVector, at: number, stepMs: number): boolean {
+  add(vector: VersionVector, at: number, stepMs: number, keys: ReadonlySet<string>): boolean {
     const ahead = vector.aheadOf(this.versionAt(Infinity));
     this.#total = vector.total();
     if (ahead.length === 0) return false;
     let mark = this.#marks.at(-1);
-    if (mark === undefined || Math.floor(at / stepMs) > Math.floor(mark.at / stepMs)) {
+    if (mark === undefined || mark.isPostponed || Math.floor(at / stepMs) > Math.floor(mark.at / stepMs)) {
       mark = { at, events: {} };
       this.#marks.push(mark);
     }
     mark.at = Math.max(mark.at, at);
     for (const actor of ahead) mark.events[actor] = vector.get(actor);
+    if (keys.size === 0) return true;
+    for (const each of this.#marks) each.keys = each.keys?.filter((key) => !keys.has(key));
+    mark.keys = [...(mark.keys ?? []), ...keys];
     return true;
+  }
+
+  /** Begins the lifetimes again. That happens once for each write, or a member that often falls behind would never expire a key. */
+  postpone(at: number): void {
+    const moved = this.#marks.filter(({ isPostponed }) => !isPostponed);
+    if (moved.length === 0) return;
+    this.#marks.splice(-moved.length, moved.length, {
+      at: Math.max(at, this.latestAt ?? at),
+      events: Object.assign({}, ...moved.map(({ events }) => events)),
+      keys: moved.flatMap(({ keys }) => keys ?? []),
+      isPostponed: true,
+    });
+  }
+
+  /** The keys that a removal has refreshed after a time. */
+  refreshedAfter(time: number): Set<string> {
+    return new Set(this.#marks.flatMap(({ at, keys = [] }) => (at > time ? keys : [])));
   }
 
   /** The group has no keys at this version. */
@@ -87,6 +111,6 @@ export class Marks {
   /** Drops the marks up to a time. The next one takes over their events, of which younger keys may still consist in part. */
   dropUntil(time: number): void {
     const [next, ...later] = this.#marks.filter(({ at }) => at > time);
-    this.#marks = next === undefined ? [] : [{ at: next.at, events: this.versionAt(next.at).toJSON() }, ...later];
+    this.#marks = next === undefined ? [] : [{ ...next, events: this.versionAt(next.at).toJSON() }, ...later];
   }
 }

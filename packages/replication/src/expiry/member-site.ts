@@ -92,7 +92,7 @@ export class MemberSite implements Site {
   }
 
   async catchUp(group: GroupView): Promise<string | undefined> {
-    const { core, options } = this.#driver;
+    const { core } = this.#driver;
     let read: ReadHandle | undefined;
     const begin = (done: () => void): (() => void) => {
       read = core.readFrom(group, { replicas: 0, among: undefined, due: [] }, done);
@@ -104,9 +104,8 @@ export class MemberSite implements Site {
     if (read?.answered().some((id) => read?.awaited.has(id))) return "this member is still fetching the group";
     const lasting = [...this.#known.ids].filter((id) => !this.#known.isEphemeral(id));
     const absent = lasting.filter((id) => !core.peers.has(id) || read?.awaited.has(id));
-    // One of two lasting members may act alone, but not before the other has had time to link.
-    const round = this.#clock.hasGap || options.ephemeral === true ? Math.ceil : Math.floor;
-    if (lasting.length - absent.length >= Math.min(PEERS_ENOUGH, round(lasting.length / 2))) return undefined;
+    // With this member, these are a majority.
+    if (lasting.length - absent.length >= Math.min(PEERS_ENOUGH, Math.ceil(lasting.length / 2))) return undefined;
     return `this member does not reach ${absent.slice(0, 10).join(", ")}; if a member is gone for good, remove it`;
   }
 }

@@ -1,7 +1,8 @@
 // Removes the old keys of one group.
-import { type AnyCrdtType, type KeyAges, type VersionVector, builtinTypes, keyAges } from "@coppice/crdt";
+import { type AnyCrdtType, type KeyAges, type VersionVector, builtinTypes } from "@coppice/crdt";
 import { nextTurn } from "@coppice/storage/basics";
 import type { GroupView } from "../core/directory/group.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
 import type { Role } from "../node/role.ts";
 import type { Site } from "./site.ts";
 
@@ -14,12 +15,12 @@ export const EXPIRING: ReadonlyMap<string, AnyCrdtType> = new Map(
   builtinTypes.filter(({ name }) => ["lwwmap", "ormap", "rowmap"].includes(name)).map((type) => [type.name, type]),
 );
 
-/** Removes the keys that were not written since a version. If that leaves none, resolves to the version of the empty map. */
+/** Removes the keys that `agesOf` calls old. If that leaves none, resolves to the version of the empty map. */
 export async function sweep(
   role: Role,
   site: Site,
   group: GroupView,
-  version: VersionVector,
+  agesOf: (engine: GroupEngine) => KeyAges | undefined,
 ): Promise<VersionVector | undefined> {
   const { core } = role.driver;
   const { id, key, epoch, typeName } = group;
@@ -29,7 +30,7 @@ export async function sweep(
   const ages = (): KeyAges => {
     const engine = core.groups.get(key)?.engine;
     if (engine?.epoch !== epoch) throw new Error("the group was deleted or restored");
-    const found = keyAges(engine.type, engine.state, version);
+    const found = agesOf(engine);
     if (found === undefined) throw new Error(`its type replaces the apply of ${typeName}; use a built-in map`);
     return found;
   };

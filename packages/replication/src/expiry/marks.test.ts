@@ -1,0 +1,19 @@
+import { VersionVector, createActor } from "@coppice/crdt";
+import { expect, test } from "vitest";
+import { Marks } from "./marks.ts";
+
+const ACTOR = createActor(new Uint8Array(8), new Uint8Array(8));
+
+test("each write is postponed once, and a key is named only by its latest mark", () => {
+  const [marks, vector] = [new Marks(1), new VersionVector()];
+  for (const seq of [1, 2, 3]) {
+    marks.postpone(100 * seq);
+    vector.set(ACTOR, seq);
+    marks.add(vector, 100 * seq, 10, new Set(["always", `key ${seq}`]));
+  }
+  const stored = Marks.decode(marks.encode("clock"), "clock") as Marks;
+  stored.postpone(400);
+  expect([199, 200, 300, 400].map((time) => stored.versionAt(time).get(ACTOR))).toEqual([0, 1, 2, 3]);
+  stored.dropUntil(200);
+  expect([...stored.refreshedAfter(200)]).toEqual(["key 2", "always", "key 3"]);
+});
