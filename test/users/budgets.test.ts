@@ -4,7 +4,19 @@ import { once } from "node:events";
 import { type Accounts, NodeInternals } from "@coppice/replication/internal";
 import { memoryFleet } from "@coppice/storage/fleet";
 import { SimulatedDisk } from "@coppice/storage/testing";
-import { type Budget, type NodeOptions, builtinTypes, createMemoryNetwork, createNode, lwwMap } from "coppice";
+import {
+  type Budget,
+  type NodeOptions,
+  builtinTypes,
+  createMemoryNetwork,
+  createNode,
+  jsonMap,
+  list,
+  lwwMap,
+  orMap,
+  orSet,
+  rowMap,
+} from "coppice";
 import { automergeDoc } from "coppice/automerge";
 import { defineTable, openTable, transact, unchecked } from "coppice/collections";
 import { yjsDoc } from "coppice/yjs";
@@ -256,6 +268,115 @@ test("a small share of a large group is freed when another user empties the grou
   expect(await post("bob", "new", "set", ["k", text("b")])).toBe(422);
   for (const key of ["ann", "bob"]) await post("ann", "shared", "delete", [key]);
   expect(await post("bob", "new", "set", ["k", text("b")])).toBe(200);
+});
+
+// oxlint-disable-next-line typescript/no-explicit-any -- each case has a mutator of its own
+type Shared = [string, any, (into: any, key: string, value: string) => unknown, (from: any, key: string) => unknown];
+
+test.for<Shared>([
+  ["a map", lwwMap(), (map, key, value) => map.set(key, value), (map, key) => map.delete(key)],
+  ["a table", rowMap(), (map, key, value) => map.set(key, { value }), (map, key) => map.delete(key)],
+  ["JSON", jsonMap, (map, key, value) => map.set(["jobs", key], value), (map, key) => map.delete(["jobs", key])],
+  ["a list", list(), (items, _, value) => items.insert(0, value), (items) => items.delete(0)],
+  [
+    "a set",
+    orMap(orSet()),
+    (map, key, value) => [0, 1, 2, 3].forEach((n) => map.at(key).add(n + value.slice(0, 990))),
+    (map, key) => map.at(key).clear(),
+  ],
+  [
+    "a text",
+    yjsDoc(),
+    ({ doc }, _, value) => doc.getText("t").insert(0, value),
+    ({ doc }) => doc.getText("t").delete(0, 4000),
+  ],
+])("in %s that others fill, only what is left of a user's writes counts", async ([, type, add, remove]) => {
+  const { node, link, post, usage } = await start({ bytesMax: 10_000 });
+  const [theirs, own] = [await node.open(["team"], type), await (await link()).open(["team"], type)];
+  for (let n = 0; n < 8; n++) {
+    await theirs.mutate((into) => void add(into, `other ${n}`, text("o")));
+    await expect.poll(() => own.digest(), SOON).toBe(theirs.digest());
+    await own.mutate((into) => void add(into, `job ${n}`, text("b")), STORED);
+    if (n < 6) await theirs.mutate((from) => void remove(from, `job ${n}`));
+  }
+  expect(await usage()).toSatisfy(({ bytes }) => bytes > 8000 && bytes < 8600);
+  expect(await post("bob", "own", "set", ["k", text("c")])).toBe(422);
+});
+
+test.each(["restarts", "a fleet"])("a user finds out what is left of requests, across %s", async (kind) => {
+  const [disk, database] = [new SimulatedDisk(), memoryFleet()];
+  const server = () =>
+    start({ bytesMax: 10_000 }, kind === "restarts" ? { storage: disk.backend() } : { fleet: database.journal() });
+  for (const key of "12345") {
+    const { post, close } = await server();
+    await post("ann", "team", "set", [`ann ${key}`, text("abc")]);
+    expect(await post("bob", "team", "set", [key, text("b")])).toBe(200);
+    if (key !== "2") await post("ann", "team", "delete", [key]);
+    await close();
+  }
+  const { call, usage, post, notices } = await server();
+  const left = { bytes: expect.closeTo(4200, -2), largest: [{ group: "m/team", keys: ["2"] }] };
+  expect(await usage()).toMatchObject(left);
+  expect((await call("GET", "/v1/account", { token: "bob" })).body).toMatchObject({ ...left, bytesMax: 10_000 });
+  expect(await post("bob", "own", "set", ["k", text("ab")])).toBe(422);
+  expect(notices.join()).toContain("It has the most in m/team");
+  expect((await call("GET", "/v1/account")).status).toBe(404);
+  expect((await call("GET", "/v1/accounts?user=nobody")).body).toEqual({ accounts: [] });
+});
+
+test("a row counts for its author after others have updated it, until they replace the field", async () => {
+  const { node, link, post, usage } = await start({ bytesMax: 6000 });
+  const [worker, own] = [await node.open(["jobs"], rowMap()), await (await link()).open(["jobs"], rowMap())];
+  await worker.mutate((rows) => rows.set("other", { text: text("abc") }));
+  await own.mutate((rows) => rows.set("job", { text: text("b") }), STORED);
+  await usage();
+  await worker.mutate((rows) => rows.set("job", { text: text("b"), isDone: true }));
+  expect(await post("bob", "own", "set", ["k", text("c")])).toBe(422);
+  await worker.mutate((rows) => rows.set("job", { text: text("w"), isDone: true }));
+  expect(await post("bob", "own", "set", ["k", text("c")])).toBe(200);
+  await expect.poll(() => own.digest(), SOON).toBe(worker.digest());
+  await own.mutate((rows) => rows.set("other", { text: text("abc"), isDone: true }), STORED);
+});
+
+test("replacing or deleting the data of others gives no room", async () => {
+  const { post } = await start({ bytesMax: 6000 });
+  for (const key of "123") await post("ann", "team", "set", [key, text("a")]);
+  expect(await post("bob", "team", "set", ["1", text("b")])).toBe(200);
+  await post("bob", "team", "delete", ["3"]);
+  expect(await post("bob", "team", "set", ["2", text("b")])).toBe(422);
+});
+
+test("an account above its budget can delete text, which makes room", async () => {
+  const budget = { bytesMax: 6000 };
+  const { url, node, post } = await start(budget);
+  await (await node.open(["note"], yjsDoc())).mutate(({ doc }) => doc.getText("t").insert(0, text("abc")));
+  const doc = new Y.Doc();
+  const edit = async (change: (body: Y.Text) => void): Promise<number> => {
+    const before = Y.encodeStateVector(doc);
+    change(doc.getText("t"));
+    const init = { method: "POST", headers: { ...AS_BOB, "content-type": "application/octet-stream" } };
+    const body = Buffer.from(Y.encodeStateAsUpdate(doc, before));
+    return (await fetch(`${url}/v1/groups/note%2F/document`, { ...init, body })).status;
+  };
+  expect(await edit((body) => body.insert(0, text("b")))).toBe(200);
+  budget.bytesMax = 1000;
+  node.recheckAccess();
+  await expect.poll(() => post("bob", "own", "set", ["k", 1]), SOON).toBe(422);
+  expect(await edit((body) => body.delete(0, 4000))).toBe(200);
+  expect(await post("bob", "own", "set", ["k", 1])).toBe(200);
+});
+
+test("expired keys leave the usage", async () => {
+  const { post, usage } = await start({}, { policies: { m: { expireAfterMs: 50 } } });
+  await post("bob", "own", "set", ["k", text("a")]);
+  await expect.poll(usage).toMatchObject({ bytes: 200, largest: [{ keys: [] }] });
+});
+
+test("a small budget does not limit the number of keyed writes, but large results", async () => {
+  const { post } = await start({ bytesMax: 5000 });
+  for (let n = 0; n < 40; n++)
+    expect(await post("bob", "1", "set", ["k", text("a")], { "idempotency-key": `${n}` })).toBe(200);
+  expect(await post("bob", "1", "get", ["k"], { "idempotency-key": "read" })).toBe(429);
 });
 
 test("the known usage applies if a fleet cannot read it again", async () => {

@@ -235,6 +235,7 @@ export interface Rebaser<State> {
   deletions?(state: State, former: State): Uint8Array | undefined;
   /** The size of a state without its deleted content. */
   condensedBytes?(type: AnyCrdtType, state: State): number;
+  readonly items?: Items<State>;
   /** Whether a delta adds no content. Throws `CrdtError` `MALFORMED`. */
   onlyDeletes?(delta: Uint8Array): boolean;
   /** Whether an own delta removes any content. */
@@ -254,6 +255,35 @@ export interface Rebaser<State> {
   lacksKey?(state: State, vector: VersionVector, former: State, events: readonly Dot[]): boolean;
   /** Makes `state` continue with the live document of `former`, which has nothing that `state` lacks. */
   keepDocument?(state: State, former: State, touched: Set<string> | undefined): void;
+}
+
+/**
+ * The numbers that a writer has given to its writes, from `from` to before `to`.
+ *
+ * @internal For the other packages of this project.
+ */
+export type IdRange = readonly [writer: string, from: number, to: number];
+
+/**
+ * How many numbers of a range belong to the writes in question.
+ *
+ * @internal For the other packages of this project.
+ */
+export type Overlap = (...range: IdRange) => number;
+
+/**
+ * The parts of a document that has ids of its own.
+ *
+ * @internal For the other packages of this project.
+ */
+export interface Items<State> {
+  idsIn(update: Uint8Array): IdRange[];
+  /** The first number of a writer that the state lacks. */
+  next(state: State, writer: string): number;
+  /** The encoded size of some of a writer's items. */
+  bytesOf(state: State, writer: string, overlap: Overlap): number;
+  /** The size of the updates that wait for others. */
+  waitingBytes(state: State): number;
 }
 
 /** By the `apply` function of their type, so that a type which a program has derived and changed has none. */

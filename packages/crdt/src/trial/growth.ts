@@ -18,15 +18,18 @@ export class Growth {
   readonly #original: KernelState;
   readonly #copy: KernelState;
   readonly #copied = new Set<string>();
+  readonly #weigh: ((part: unknown) => number) | undefined;
 
-  constructor(type: AnyNestableType, state: unknown) {
+  /** @param weigh a second measure, of a state that has only an event's keys */
+  constructor(type: AnyNestableType, state: unknown, weigh?: (part: unknown) => number) {
+    this.#weigh = weigh;
     this.#type = type;
     this.#original = state as KernelState;
     this.#copy = new KernelState(type.nesting.kind);
   }
 
-  /** Returns the encoded size of the event's keys before and after it. Throws `CrdtError` `MALFORMED`. */
-  apply(delta: Uint8Array, at: Stamp): readonly [before: number, after: number] {
+  /** Returns the encoded size of the event's keys before and after it, and their gain in weight. Throws `CrdtError` `MALFORMED`. */
+  apply(delta: Uint8Array, at: Stamp): readonly [before: number, after: number, gain: number] {
     const { root } = this.#copy;
     const operations = new Operations();
     new DeltaReader(new Reader(delta), at, root).read(operations);
@@ -36,15 +39,16 @@ export class Growth {
     const uncopied = keys.filter((key) => !this.#copied.has(key));
     for (const key of uncopied) this.#copied.add(key);
     copyKeys(this.#original, this.#copy, uncopied);
-    const before = this.#sizeOf(keys);
+    const [before, weightBefore] = this.#sizeOf(keys);
     this.#type.apply(this.#copy, delta, at);
-    return [before, this.#sizeOf(keys)];
+    const [after, weightAfter] = this.#sizeOf(keys);
+    return [before, after, weightAfter - weightBefore];
   }
 
-  #sizeOf(keys: readonly string[]): number {
+  #sizeOf(keys: readonly string[]): [bytes: number, weight: number] {
     const part = new KernelState(this.#copy.root.kind);
     copyKeys(this.#copy, part, keys);
-    return this.#type.encode(part).length;
+    return [this.#type.encode(part).length, this.#weigh?.(part) ?? 0];
   }
 }
 

@@ -109,6 +109,7 @@ export class UserWrites {
       const results = prepared(mutator);
       const bytes = engine.openBytes;
       if (event === undefined && bytes > 0) this.accounts?.charge(user, engine, bytes);
+      if (bytes > 0) this.accounts?.attributeOpen(user, engine);
       return results;
     };
     return guard.record(user, group, () => write(charged));
@@ -135,12 +136,15 @@ export class UserWrites {
     if (update !== undefined && (bytes > 0 || engine.typeName !== "automerge"))
       this.#raise(user, replica.id, this.accounts?.judgeUpdate(user, engine, update));
     if (bytes > 0 && !this.guard.sizes.hasRoom(engine, bytes)) this.#raise(user, replica.id, this.guard.full(engine));
-    if (bytes > 0) this.#raise(user, replica.id, this.accounts?.judge(user, engine, bytes));
+    // An update of Yjs begins with the number of clients whose content it has. A full account must be able to delete.
+    const onlyDeletes = engine.typeName === "yjs" && update?.[0] === 0 && !engine.isEmpty;
+    if (bytes > 0 && !onlyDeletes) this.#raise(user, replica.id, this.accounts?.judge(user, engine, bytes));
+    const charge = update && this.accounts?.chargeUpdate(user, engine, update);
     const { version } = engine;
     const result = this.guard.record(user, known(this.#driver, replica.id), write);
     if (engine.version === version) return result;
     if (update === undefined) this.accounts?.charge(user, engine, bytes);
-    else this.accounts?.chargeUpdate(user, engine, update);
+    else charge?.();
     return result;
   }
 

@@ -20,7 +20,7 @@ export interface Budget {
   readonly connectionsMax?: number | undefined;
   /** Watches and documents open in editors at one server. Default: half of the gateway's `watchersMax`. */
   readonly watchersMax?: number | undefined;
-  /** The bytes of results that are kept for idempotency keys. Default: as `bytesMax`. */
+  /** The bytes of results that are kept for idempotency keys. Default: as `bytesMax`, but at least 16 MiB for small results. */
   readonly keptBytesMax?: number | undefined;
   /** The part of one server's time that the user's requests may take while other users wait, up to 1. Default 1/8. */
   readonly timeShareMax?: number | undefined;

@@ -1,5 +1,5 @@
 // The engine of one active group: orders its events and applies them to its CRDT.
-import type { Actor, AnyCrdtType, Encryption, HybridTime } from "@coppice/crdt";
+import type { Actor, AnyCrdtType, Encryption, HybridTime, Stamp } from "@coppice/crdt";
 import { CrdtError, isCustomType, malformed, rebaserOf, recount, VersionVector } from "@coppice/crdt";
 import { type GroupMeta, type GroupSnapshot, formatGroupId } from "@coppice/storage";
 import type { PeerId } from "../../transport.ts";
@@ -410,6 +410,10 @@ export class GroupEngine extends GroupState {
   /** The most bytes that the delta of an own event may have. */
   deltaBytesMax(): number {
     return Number.POSITIVE_INFINITY;
+  }
+
+  get openEvent(): Stamp | undefined {
+    return this.#own?.openEvent;
   }
 
   /** The bytes of the open event. */

@@ -1,4 +1,4 @@
-import { type AnyCrdtType, type Dot, type HybridClock, type HybridTime, rebaserOf } from "@coppice/crdt";
+import { type AnyCrdtType, type Dot, type HybridClock, type HybridTime, type Stamp, rebaserOf } from "@coppice/crdt";
 import type { CausalPast } from "./causal-past.ts";
 import { type EventNote, GroupTransaction } from "../events/group-transaction.ts";
 import type { IncarnationEnvironment, Incarnation } from "./incarnation.ts";
@@ -44,6 +44,10 @@ export class OwnEvents {
   /** How many events were made. */
   get count(): number {
     return this.#builder.count;
+  }
+
+  get openEvent(): Stamp | undefined {
+    return this.isOpen ? this.#transaction : undefined;
   }
 
   /** Bytes of the open event. */

@@ -1,4 +1,6 @@
 // What one user has stored, and has open.
+import { Authorship, type StoredAuthorship } from "./authorship.ts";
+
 const HOUR_MS = 3_600_000;
 /** Receipts last for 24 hours from their write. */
 const KEPT_HOURS = 25;
@@ -6,11 +8,16 @@ const KEPT_HOURS = 25;
 export const GROUP_BYTES = 200;
 
 /** Bytes by group key. Kept results are under a space and their hour, with which no group key begins. */
-export type Shares = readonly (readonly [key: string, bytes: number])[];
+export type Shares = readonly Share[];
+type Share = readonly [key: string, bytes: number, authorship?: StoredAuthorship];
 
 export class Account {
   readonly id: string;
   readonly shares: Map<string, number> = new Map();
+  /** By group key, for the types that show who has written what. */
+  readonly authorships: Map<string, Authorship> = new Map();
+  /** By group key, the keys under which the last review has found the most. */
+  readonly largestKeys: Map<string, readonly string[]> = new Map();
   /** The changes of `shares` since they were saved. */
   unsaved: Map<string, number> = new Map();
   unsavedBytes = 0;
@@ -24,6 +31,8 @@ export class Account {
   savedAt: number = performance.now();
   recountAt = 0;
   readonly #hours = new Set<string>();
+  /** What a fleet has stored, as of the last exchange. */
+  #base = new Map<string, Share>();
 
   constructor(id: string) {
     this.id = id;
@@ -39,10 +48,37 @@ export class Account {
     this.unsavedBytes += Math.abs(change);
   }
 
+  /** A new one is not kept. */
+  authorshipOf(key: string): Authorship {
+    return this.authorships.get(key) ?? authorshipIn([key, this.shares.get(key) ?? 0]);
+  }
+
+  /** Undefined for a write whose parts cannot be told from others. */
+  setAuthorship(key: string, authorship: Authorship | undefined): void {
+    if (authorship === undefined) this.authorships.delete(key);
+    else this.authorships.set(key, authorship);
+    this.unsaved.set(key, this.unsaved.get(key) ?? 0);
+  }
+
+  /** The groups with the largest shares. */
+  largest(count: number): [key: string, bytes: number][] {
+    const found: [string, number][] = [];
+    for (const share of this.shares) {
+      if (share[0].startsWith(" ") || share[1] <= (found[count - 1]?.[1] ?? 0)) continue;
+      found.splice(found.findLastIndex(([, bytes]) => bytes >= share[1]) + 1, 0, share);
+      found.splice(count);
+    }
+    return found;
+  }
+
   #set(key: string, bytes: number): void {
     const former = this.shares.get(key) ?? 0;
     if (bytes > 0) this.shares.set(key, bytes);
     else this.shares.delete(key);
+    const authorship = this.authorships.get(key);
+    if (bytes <= GROUP_BYTES) this.largestKeys.delete(key);
+    if (bytes === 0) this.authorships.delete(key);
+    else if (authorship) authorship.unknownBytes = Math.min(authorship.unknownBytes, Math.max(0, bytes - GROUP_BYTES));
     if (key.startsWith(" ")) return void (bytes > 0 ? this.#hours.add(key) : this.#hours.delete(key));
     this.bytes += bytes - former;
     this.groups += Math.sign(bytes) - Math.sign(former);
@@ -50,8 +86,28 @@ export class Account {
 
   /** Continues from what is stored, with the changes that are not. */
   adopt(stored: Shares): void {
-    for (const key of this.shares.keys()) this.#set(key, 0);
-    for (const [key, bytes] of withChanges(stored, this.unsaved)) this.#set(key, bytes);
+    const theirs = new Map(stored.map((share) => [share[0], share]));
+    for (const key of new Set([...this.shares.keys(), ...theirs.keys()])) {
+      const [share = [key, 0] as const, base, change] = [theirs.get(key), this.#base.get(key), this.unsaved.get(key)];
+      if (change !== undefined) this.authorships.get(key)?.merge(authorshipIn(share), base && authorshipIn(base));
+      else if (share[2] === undefined) this.authorships.delete(key);
+      else this.authorships.set(key, authorshipIn(share));
+      // Two servers may have given back the same room. What this one has found stays until the next review.
+      const least = (change ?? 0) < 0 && this.authorships.has(key) ? (this.shares.get(key) ?? 0) : 0;
+      this.#set(key, Math.max(least, share[1] + (change ?? 0)));
+    }
+    this.#base = theirs;
+  }
+
+  /** Returns all shares, which count as saved from now on. */
+  save(isShared: boolean): Shares {
+    const shares = Array.from(this.shares, ([key, bytes]): Share => {
+      const authorship = this.authorships.get(key);
+      return authorship === undefined ? [key, bytes] : [key, bytes, authorship.encode()];
+    });
+    this.#base = new Map(isShared ? shares.map((share) => [share[0], share]) : []);
+    [this.unsaved, this.unsavedBytes, this.savedAt] = [new Map(), 0, performance.now()];
+    return shares;
   }
 
   keep(bytes: number, now: number): void {
@@ -68,8 +124,6 @@ export class Account {
   }
 }
 
-export function withChanges(stored: Shares, changes: ReadonlyMap<string, number>): Shares {
-  const sums = new Map(stored);
-  for (const [key, change] of changes) sums.set(key, (sums.get(key) ?? 0) + change);
-  return [...sums].filter(([, bytes]) => bytes > 0);
+function authorshipIn([, bytes, stored]: Share): Authorship {
+  return stored === undefined ? new Authorship(Math.max(0, bytes - GROUP_BYTES)) : Authorship.decode(stored);
 }

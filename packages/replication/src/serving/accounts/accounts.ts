@@ -1,5 +1,6 @@
 // Keeps the usage of each account, and holds it to its budget.
-import { type AnyNestableType, Growth, onlyRemoves, rebaserOf } from "@coppice/crdt";
+import { type IdRange, onlyRemoves, rebaserOf } from "@coppice/crdt";
+import { decodeGroupKey, formatGroupId } from "@coppice/storage";
 import type { AccessControl } from "../../access/access-control.ts";
 import { eventsOf } from "../../core/events/run-parts.ts";
 import type { Run } from "../../core/events/run.ts";
@@ -15,6 +16,7 @@ import type { Driver } from "../../node/driver.ts";
 import type { PeerId } from "../../transport.ts";
 import { clientsOf } from "../protocol.ts";
 import { type Account, GROUP_BYTES } from "./account.ts";
+import { findRemains, growthOf, idsOfEvent, idsOfRun, idsOfUpdate, showsAuthors } from "./authored-parts.ts";
 import { automergeMemory } from "./automerge-memory.ts";
 import { type Room, room } from "../../heap/room.ts";
 import { Imports } from "./imports.ts";
@@ -38,6 +40,16 @@ const RECOUNT_FREE_MS = 5;
 const MEMORY_PER_BYTE = 128;
 /** A decoded state vector of Yjs takes this multiple of its size. */
 const VECTOR_EXPANSION = 16;
+/** By default, results of up to the first size may be kept up to the second, however small `bytesMax` is. Each keyed write has one. */
+const SMALL_RESULT_BYTES = 1024;
+const SMALL_RESULTS_BYTES = 16 * 1024 * 1024;
+/** The ranges of an authorship are sifted once so many have been added, and one more for each so many bytes of the group. */
+const SIFT_RANGES = 256;
+const SIFT_BYTES_PER_RANGE = 1024;
+/** An authorship with more ranges is dropped. */
+const RANGES_MAX = 65_536;
+const NAMED_GROUPS = 3;
+const HINT_LENGTH_MAX = 300;
 const NOTICE_MS = 10_000;
 const NO_MEMORY: Lack = {
   isMemoryShort: true,
@@ -64,9 +76,10 @@ export interface AccountsEnvironment {
 interface Usage extends Pick<Account, "bytes" | "groups" | "connections" | "watchers"> {
   readonly user: string;
   readonly keptBytes: number;
+  readonly largest: readonly { readonly group: string; readonly bytes: number; readonly keys: readonly string[] }[];
 }
 
-/** A user's share of a group is what the user has added to it, and at most its size; see {@link weight} for Automerge. */
+/** A user's share of a group grows with each write, and a review reduces it to what is left of them; see {@link weight} for Automerge. */
 export class Accounts implements Budgets {
   readonly ledger: Ledger;
   readonly memory: MemoryGuard;
@@ -79,6 +92,8 @@ export class Accounts implements Budgets {
   readonly #waitingBytes = new Map<string, number>();
   readonly #time = new TimeShares(() => clientsOf(this.#driver.core)?.proceedHeld());
   readonly #reviews: UsageReviews;
+  /** These rest separately, so that a report of usage does not keep a write from its review. */
+  readonly #reports: UsageReviews;
   readonly #links = new Map<PeerId, Set<Account>>();
   readonly #imports: Imports;
   #noticedAt = -Infinity;
@@ -91,6 +106,7 @@ export class Accounts implements Budgets {
     this.ledger = new Ledger(driver, environment.fleet?.journal, (account, key) => this.#recount(account, key, false));
     const recount = (account: Account, key: string): number => this.#measure(account, key);
     this.#reviews = new UsageReviews(driver, { ledger: this.ledger, fleet: environment.fleet, recount });
+    this.#reports = new UsageReviews(driver, { ledger: this.ledger, fleet: environment.fleet, recount });
   }
 
   #bytesMax({ budget }: User): number {
@@ -135,7 +151,8 @@ export class Accounts implements Budgets {
       if (rebaserOf(type)?.onlyDeletes?.(delta) === true) return undefined;
       // Measuring would take the memory.
       if (isFull) return onlyRemoves(engine.state, delta, event) ? undefined : NO_MEMORY;
-      if (this.#isHalfFull(user, this.ledger.of(user.id), total + delta.length)) measure ??= growthOf(engine);
+      if (this.#isHalfFull(user, this.ledger.of(user.id), total + delta.length))
+        measure ??= growthOf(engine, this.ledger.of(user.id).authorshipOf(key));
       const added = measure?.(event) ?? delta.length;
       total += added;
       return (added > 0 && total > 0) || engine.isEmpty ? this.judge(user, engine, total) : undefined;
@@ -185,7 +202,7 @@ export class Accounts implements Budgets {
 
   /** Counts an update that waits in a document for others, until the result is called. Undefined if there is no room. */
   holdWaiting(user: User, engine: GroupEngine, update: Uint8Array): (() => void) | undefined {
-    const { length } = update;
+    const [{ length }, ids] = [update, idsOfUpdate(engine, update)];
     const bytes = GROUP_BYTES + MEMORY_OF[isYjs(engine.type) ? "yjs" : "automerge"](update);
     const held = this.#waitingBytes.get(user.id) ?? 0;
     // The library decodes them again when it merges them.
@@ -196,7 +213,9 @@ export class Accounts implements Budgets {
       if (left > 0) this.#waitingBytes.set(user.id, left);
       else this.#waitingBytes.delete(user.id);
       // Yjs applies it as a part of the update that it has waited for, whose author pays only for that.
-      if (isYjs(engine.type)) this.charge(user, engine, length);
+      if (!isYjs(engine.type)) return;
+      this.charge(user, engine, length);
+      this.#attribute(user, engine, ids);
     };
   }
 
@@ -231,7 +250,7 @@ export class Accounts implements Budgets {
     if (lack() === undefined) return undefined;
     // The write is larger than its route has expected. The review serves the next attempt.
     if (!this.#reviews.isRecent(account)) void this.review(user, bytes, () => [engine.key]);
-    const reason = `the account would exceed its budget of ${lack()}; delete data to make room`;
+    const reason = `the account would exceed its budget of ${lack()}; delete data to make room${hint(account)}`;
     // A write that waited would hold up the deletions behind it. Only built-in types can set it aside.
     if (isBuiltIn(engine.type)) return { cause: "invalid", reason };
     const bytesMax = Math.floor(engine.bytes + this.#bytesMax(user) - account.bytes);
@@ -250,12 +269,19 @@ export class Accounts implements Budgets {
     return mayBeRefused ? this.#reviews.review(account, lacksBytes) : undefined;
   }
 
-  /** Recounts a share by the exact size of its group. Returns the number of bytes that were encoded for that. */
+  /** Recounts a share by what is left of the account's writes, and by the exact size of its group. Returns the number of bytes that were encoded for that. */
   #measure(account: Account, key: string): number {
     const engine = this.#driver.core.groups.get(key)?.engine;
     if (engine?.hasUnknownType === true) return 0;
     let encoded = 0;
     if (engine !== undefined) this.#environment.guard.sizes.measure(engine, (bytes) => (encoded = bytes));
+    const [share = 0, authorship] = [account.shares.get(key), account.authorships.get(key)];
+    if (engine !== undefined && authorship !== undefined && showsAuthors(engine)) {
+      const { bytesMin, bytesMax, keys } = findRemains(engine, authorship);
+      account.add(key, Math.max(GROUP_BYTES + bytesMin, Math.min(share, GROUP_BYTES + bytesMax)) - share);
+      account.largestKeys.set(key, keys);
+      encoded = engine.bytes;
+    }
     this.#recount(account, key, true);
     return encoded;
   }
@@ -285,7 +311,10 @@ export class Accounts implements Budgets {
 
   chargeRun(user: User, engine: GroupEngine, run: Run): void {
     if (engine.vector.covers(run.actor, run.lastSeq)) return;
-    if (!isAutomerge(engine.typeName)) return this.charge(user, engine, run.bytes.length, () => eventsOf(run));
+    if (!isAutomerge(engine.typeName)) {
+      this.charge(user, engine, run.bytes.length, () => eventsOf(run));
+      return this.#attribute(user, engine, idsOfRun(engine, run));
+    }
     let bytes = 0;
     for (const { actor, seq, delta } of eventsOf(run))
       if (!engine.vector.covers(actor, seq))
@@ -293,20 +322,42 @@ export class Accounts implements Budgets {
     this.charge(user, engine, bytes);
   }
 
-  chargeUpdate(user: User, engine: GroupEngine, update: Uint8Array): void {
-    this.charge(user, engine, weight(engine.typeName, update, automergeMemory));
+  /** Call before an update of a document is applied, and the result if it has changed the document. */
+  chargeUpdate(user: User, engine: GroupEngine, update: Uint8Array): () => void {
+    const ids = idsOfUpdate(engine, update);
+    return () => {
+      this.charge(user, engine, weight(engine.typeName, update, automergeMemory));
+      this.#attribute(user, engine, ids);
+    };
+  }
+
+  /** The open event is the user's, who has been charged for it. */
+  attributeOpen(user: User, engine: GroupEngine): void {
+    if (engine.openEvent !== undefined) this.#attribute(user, engine, idsOfEvent(engine, engine.openEvent));
+  }
+
+  #attribute(user: User, engine: GroupEngine, ids: readonly IdRange[]): void {
+    const account = this.ledger.of(user.id);
+    const authorship = account.authorships.get(engine.key);
+    if (authorship === undefined) return;
+    if (authorship.count > 2 * authorship.siftedCount + SIFT_RANGES + engine.bytes / SIFT_BYTES_PER_RANGE)
+      findRemains(engine, authorship);
+    for (const range of ids) authorship.add(...range);
+    if (authorship.siftedCount > RANGES_MAX) account.setAuthorship(engine.key, undefined);
   }
 
   /** Above half of the budget, `events` that are not applied yet count with what they add, less what they replace. */
   charge(user: User, engine: GroupEngine, bytes: number, events?: () => Iterable<WrittenEvent>): void {
     const account = this.ledger.of(user.id);
+    const authorship = account.authorshipOf(engine.key);
     let added = bytes;
     if (events !== undefined && this.#isHalfFull(user, account, bytes)) {
-      const measure = growthOf(engine);
+      const measure = growthOf(engine, authorship);
       added = 0;
       for (const event of events()) if (!engine.vector.covers(event.actor, event.seq)) added += measure(event);
     }
     const share = account.shares.get(engine.key) ?? 0;
+    account.setAuthorship(engine.key, showsAuthors(engine) ? authorship : undefined);
     account.add(engine.key, Math.max(GROUP_BYTES, (share || GROUP_BYTES) + added) - share);
     const unsaved = Math.max(account.unsavedBytes / this.#bytesMax(user), account.unsaved.size / groupsMax(user));
     this.ledger.touch(account, unsaved > UNSAVED_PART);
@@ -372,37 +423,39 @@ export class Accounts implements Budgets {
     return turn !== false;
   }
 
-  /** How many more bytes of results may be kept. */
+  /** The size of the largest result that may still be kept. */
   keptRoom(user: User): number {
-    return (
-      (user.budget?.keptBytesMax ?? this.#bytesMax(user)) -
-      this.ledger.of(user.id).keptBytes(this.#driver.options.now())
-    );
+    const kept = this.ledger.of(user.id).keptBytes(this.#driver.options.now());
+    if (user.budget?.keptBytesMax !== undefined) return user.budget.keptBytesMax - kept;
+    return Math.max(this.#bytesMax(user) - kept, Math.min(SMALL_RESULT_BYTES, SMALL_RESULTS_BYTES - kept));
   }
 
   keep(user: User, bytes: number): void {
     const account = this.ledger.of(user.id);
     account.keep(bytes, this.#driver.options.now());
-    this.ledger.touch(account, account.unsavedBytes > UNSAVED_PART * this.keptRoom(user));
+    this.ledger.touch(
+      account,
+      account.unsavedBytes > UNSAVED_PART * (user.budget?.keptBytesMax ?? this.#bytesMax(user)),
+    );
   }
 
-  /** The largest accounts that this server has in memory. */
-  usage(user: string | undefined, countMax: number): Usage[] {
-    const all = [...this.ledger.accounts.values()].filter(({ id }) => id === (user ?? id));
-    return all
-      .sort((a, b) => b.bytes - a.bytes)
-      .slice(0, countMax)
-      .map((account) => {
-        const { id, bytes, groups, connections, watchers } = account;
-        return {
-          user: id,
-          bytes,
-          groups,
-          connections,
-          watchers,
-          keptBytes: account.keptBytes(this.#driver.options.now()),
-        };
-      });
+  /** Reviews one account, or the largest ones that this server has in memory. */
+  async usage(user: string | undefined, countMax: number, groupsListed: number): Promise<Usage[]> {
+    const all = user === undefined ? [...this.ledger.accounts.values()] : await this.ledger.find(user);
+    const listed = all.sort(byBytes).slice(0, countMax);
+    await this.#reports.reviewAll(listed);
+    return listed.sort(byBytes).map((account) => {
+      const { id, bytes, groups, connections, watchers } = account;
+      const largest = account
+        .largest(groupsListed)
+        .map(([key, share]) => ({ group: nameOf(key), bytes: share, keys: account.largestKeys.get(key) ?? [] }));
+      const keptBytes = account.keptBytes(this.#driver.options.now());
+      return { user: id, bytes, groups, connections, watchers, keptBytes, largest };
+    });
+  }
+
+  limitsOf(user: User): { bytesMax: number; groupsMax: number } {
+    return { bytesMax: this.#bytesMax(user), groupsMax: groupsMax(user) };
   }
 
   connectionsMax({ budget }: User): number {
@@ -460,20 +513,23 @@ function groupsMax({ budget }: User): number {
   return budget?.groupsMax ?? GROUPS_MAX;
 }
 
-/** Measuring encodes what an event touches. After so many bytes, further events count with their own size. */
-const MEASURED_BYTES_MAX = 16 * 1024 * 1024;
+function byBytes(a: Account, b: Account): number {
+  return b.bytes - a.bytes;
+}
 
-function growthOf({ type, state }: GroupEngine): (event: WrittenEvent) => number {
-  const growth = isBuiltIn(type) ? new Growth(type as AnyNestableType, state) : undefined;
-  let encoded = 0;
-  return (event) => {
-    if (growth === undefined) return event.delta.length;
-    const most = onlyRemoves(state, event.delta, event) ? 0 : event.delta.length;
-    if (encoded > MEASURED_BYTES_MAX) return most;
-    const [before, after] = growth.apply(event.delta, event);
-    encoded += before + after;
-    return Math.min(most, after - before);
-  };
+function nameOf(key: string): string {
+  return formatGroupId(decodeGroupKey(key));
+}
+
+/** For a user who sees only the refusal, as in a client. */
+function hint(account: Account): string {
+  const groups = account.largest(NAMED_GROUPS).filter(([, bytes]) => bytes > GROUP_BYTES);
+  if (groups.length === 0) return "";
+  return `. It has the most in ${groups
+    .map(([key]) => nameOf(key))
+    .join(", ")
+    .slice(0, HINT_LENGTH_MAX)
+    .toWellFormed()}`;
 }
 
 /** Undefined for a node without users. */

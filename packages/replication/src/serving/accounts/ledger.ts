@@ -64,6 +64,14 @@ export class Ledger {
     return account;
   }
 
+  /** The account of a user, unless it is unknown here and has nothing stored. */
+  async find(user: string): Promise<Account[]> {
+    if (this.accounts.has(user)) return [this.of(user)];
+    const stored = new Account(user);
+    await abortable(this.refresh(stored), AbortSignal.timeout(WAIT_MS)).catch(() => {});
+    return stored.shares.size === 0 ? [] : [await this.read(user)];
+  }
+
   /** @param isUrgent whether to save it, and to read what other servers have saved, within a second */
   touch(account: Account, isUrgent: boolean): void {
     this.#recent.add(account);

@@ -21,7 +21,7 @@ const REST_MS_MAX = 60_000;
 export interface UsageReviewsEnvironment {
   readonly ledger: Ledger;
   readonly fleet: { readonly journal: SharedJournal; find(id: GroupId): Promise<void> } | undefined;
-  /** Limits a share to the size of its group. Returns the number of bytes that were encoded. */
+  /** Measures a share. Returns the number of bytes that were encoded. */
   recount(account: Account, key: string): number;
 }
 
@@ -70,6 +70,12 @@ export class UsageReviews {
       if (review.awaited === awaited) review.awaited = undefined;
     });
     return (review.awaited = awaited);
+  }
+
+  /** Reviews one account after the other, for as long as a write would wait. */
+  async reviewAll(accounts: readonly Account[]): Promise<void> {
+    const endsAt = performance.now() + WAIT_MS;
+    for (const account of accounts) if (performance.now() < endsAt) await this.review(account, true);
   }
 
   isRecent(account: Account): boolean {
@@ -140,6 +146,7 @@ export class UsageReviews {
     const group = groups.get(key);
     if (group !== undefined) await tryToLoad(this.#driver, group);
     review.restMs += REST_MS_PER_BYTE * this.#environment.recount(account, key);
-    if (group?.phase === "active") review.measured.set(key, `${version} ${share()}`);
+    if (group?.engine?.hasUnknownType === false && !group.engine.hasPending)
+      review.measured.set(key, `${version} ${share()}`);
   }
 }

@@ -3,7 +3,8 @@ import type { SharedJournal } from "@coppice/storage/fleet";
 import { bytesToHex, randomBytes, sha256, utf8ToBytes } from "../../bytes.ts";
 import type { Driver } from "../../node/driver.ts";
 import { NODE_SECRETS, type SecretName, writeSecret } from "../../secrets.ts";
-import { type Account, type Shares, withChanges } from "./account.ts";
+import type { Account, Shares } from "./account.ts";
+import { isWellFormed } from "./authorship.ts";
 
 const KIND = "usage";
 const CLAIM_MS = 10_000;
@@ -28,18 +29,16 @@ function decode(bytes: Uint8Array | undefined): Stored {
     const { version, accounts } = JSON.parse(new TextDecoder().decode(bytes)) as { version: number; accounts: Stored };
     const isValid = accounts.every(
       ([user, shares]) =>
-        typeof user === "string" && shares.every(([key, size]) => typeof key === "string" && Number.isFinite(size)),
+        typeof user === "string" &&
+        shares.every(
+          ([key, size, authorship]) =>
+            typeof key === "string" && Number.isFinite(size) && (authorship === undefined || isWellFormed(authorship)),
+        ),
     );
     return version === 1 && isValid ? accounts : [];
   } catch {
     return [];
   }
-}
-
-function takeChanges(account: Account): ReadonlyMap<string, number> {
-  const { unsaved } = account;
-  Object.assign(account, { unsaved: new Map(), unsavedBytes: 0, savedAt: performance.now() });
-  return unsaved;
 }
 
 function hashOf({ id }: Account): Uint8Array {
@@ -63,12 +62,8 @@ export function usageInSecrets(storage: Driver["storage"]): UsageStore {
       const accounts = outdated.size === 0 ? [] : [...all];
       for (const name of outdated) {
         const own = accounts.filter((account) => nameOf(account) === name);
-        for (const account of own) takeChanges(account);
-        await writeSecret(
-          storage,
-          name,
-          encode(own.filter(({ shares }) => shares.size > 0).map(({ id, shares }) => [id, [...shares]])),
-        );
+        const stored: Stored = own.map((account) => [account.id, account.save(false)]);
+        await writeSecret(storage, name, encode(stored.filter(([, shares]) => shares.length > 0)));
         outdated.delete(name);
       }
     },
@@ -84,9 +79,8 @@ export function usageInFleet(journal: SharedJournal): UsageStore {
     if ((await journal.claim(claim)) !== "claimed") return account.adopt(await read());
     try {
       // A failed `keep` may have taken effect. Its changes are dropped, because counting them twice would refuse honest writes.
-      const shares = withChanges(await read(), takeChanges(account));
-      await journal.keep({ kind: KIND, name, body: encode([[account.id, shares]]) });
-      account.adopt(shares);
+      account.adopt(await read());
+      await journal.keep({ kind: KIND, name, body: encode([[account.id, account.save(true)]]) });
     } finally {
       await journal.release(claim);
     }
