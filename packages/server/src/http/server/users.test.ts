@@ -79,6 +79,7 @@ test(
     }
     const withoutToken = ["/v1/dashboard/links/open", "/v1/dashboard/sessions"];
     expect(open.toSorted()).toEqual([
+      "/v1/account",
       "/v1/automerge-repo",
       "/v1/batch",
       ...withoutToken,
