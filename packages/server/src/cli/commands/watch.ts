@@ -38,9 +38,9 @@ export function watchCommand(program: Command, { streams }: CliContext): void {
     )
     .argument("[id]", "the group, such as counter/views", groupId)
     .option("--count <n>", "exit after this many values, changes or deletions", parseCount)
-    .option("--changes", "after the value of a map, print only its changed keys; implies --follow (preview)")
-    .option("--follow", "wait for a group that does not exist, and continue after a deletion (preview)")
-    .option("--prefix <prefix>", "watch all groups below a prefix, including future ones (preview)", groupPrefix)
+    .option("--changes", "after the value of a map, print only its changed keys; implies --follow")
+    .option("--follow", "wait for a group that does not exist, and continue after a deletion")
+    .option("--prefix <prefix>", "watch all groups below a prefix, including future ones", groupPrefix)
     .addHelpText(
       "after",
       "\nExamples:\n  $ coppice watch counter/views --data ./a --json\n  $ coppice watch --prefix flags/ --changes --data ./a",

@@ -53,8 +53,8 @@ function groupRoute(app: FastifyInstance, context: RouteContext, hub: WatchHub):
         headers: sessionHeadersSchema,
         querystring: partialObject({
           after: { type: "string", description: "As `Last-Event-ID`: the digest that is known already" },
-          changes: flag("Preview: send the changed keys of a map as `change` events; implies `follow`"),
-          follow: flag("Preview: wait for a group that does not exist, and continue after a deletion"),
+          changes: flag("Send the changed keys of a map as `change` events; implies `follow`"),
+          follow: flag("Wait for a group that does not exist, and continue after a deletion"),
         }),
         response: {
           200: { description: "A stream of `value` events and at last `deleted` or `error`", type: "string" },
@@ -89,7 +89,7 @@ function manyRoute(app: FastifyInstance, context: RouteContext, hub: WatchHub): 
       exposeHeadRoute: false,
       config: { needs: { scope: "read", over: "any", user: "any" } },
       schema: {
-        summary: "Preview: server-sent events of several groups or prefixes, including future groups",
+        summary: "Server-sent events of several groups or prefixes, including future groups",
         tags: ["groups"],
         headers: sessionHeadersSchema,
         querystring: partialObject({
