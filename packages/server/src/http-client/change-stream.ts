@@ -19,8 +19,8 @@ export interface Subscriber {
   readonly group: string;
   /** The digest that it has, or the empty string. */
   digest: string;
-  /** Called for each connection. Returns a session token that the watch must wait for. */
-  connecting(mayWait: boolean): string | undefined;
+  /** Called for each connection. Returns at most `room` session tokens that the watch must wait for. */
+  connecting(room: number): Iterable<string>;
   receive(event: string, body: WatchBody): void;
   /** After a final error, it must remove itself. */
   fail(error: HttpClientError, isFinal: boolean): void;
@@ -32,14 +32,14 @@ export function watchError(code: string, detail: string): HttpClientError {
 
 /** Connects again whenever its groups change, which costs little because each watch resumes from its digest. */
 export class ChangeStream {
-  readonly #nodes: NodeChoice;
+  readonly nodes: NodeChoice;
   readonly #token: (url: string) => Promise<string>;
   readonly #subscribers = new Set<Subscriber>();
   #connection: AbortController | undefined;
   #retries = 0;
 
   constructor(nodes: NodeChoice, token: (url: string) => Promise<string>) {
-    this.#nodes = nodes;
+    this.nodes = nodes;
     this.#token = token;
   }
 
@@ -74,11 +74,11 @@ export class ChangeStream {
   async #connect(pauseMs: number, signal: AbortSignal): Promise<void> {
     await pause(pauseMs, signal);
     if (signal.aborted) return;
-    const url = await this.#nodes.choose(signal);
+    const url = await this.nodes.choose(signal);
     let timer: ReturnType<typeof setTimeout> | undefined;
     const lost = ({ code = "UNREACHABLE", detail = `${url} does not respond` }: WatchBody = {}): void => {
       if (signal.aborted) return;
-      if (url !== undefined) this.#nodes.leave(url);
+      if (url !== undefined) this.nodes.leave(url);
       this.restart(backoffMs(this.#retries++, 100, 5000));
       for (const subscriber of Array.from(this.#subscribers))
         subscriber.fail(watchError(code, detail), FINAL.test(code));
@@ -87,7 +87,7 @@ export class ChangeStream {
       clearTimeout(timer);
       timer = setTimeout(lost, SILENCE_MS);
     };
-    if (url === undefined) return lost({ detail: `no node is ready: ${this.#nodes.reasons}` });
+    if (url === undefined) return lost({ detail: `no node is ready: ${this.nodes.reasons}` });
     heard();
     lost(await this.#read(url, signal, heard).catch((error: unknown) => ({ detail: `${url}: ${String(error)}` })));
     clearTimeout(timer);
@@ -99,10 +99,10 @@ export class ChangeStream {
     const waiting = new Set(this.#subscribers);
     let tokens = 0;
     for (const subscriber of waiting) {
-      const token = subscriber.connecting(tokens < TOKENS_MAX);
-      if (token === undefined) continue;
-      headers.append("session-token", token);
-      tokens++;
+      for (const token of subscriber.connecting(TOKENS_MAX - tokens)) {
+        headers.append("session-token", token);
+        tokens++;
+      }
     }
     // Browsers make a request wait while their cache holds an unfinished response for the same URL.
     const request = { headers, signal, redirect: "error", cache: "no-store" } as const;

@@ -10,6 +10,7 @@ import { describeForeignResponse } from "./foreign-response.ts";
 import { LiveMap, type LiveMapEnvironment, type LiveMapOptions } from "./live-map.ts";
 import { NodeChoice, failureCode } from "./node-choice.ts";
 import { type GroupRequest, type Reply, Sender } from "./sender.ts";
+import { randomUuid } from "./random-uuid.ts";
 
 export interface HttpClientOptions {
   /**
@@ -140,7 +141,7 @@ export class HttpClient {
     // The error of an earlier attempt can serve as the options.
     if (!(options instanceof HttpClientError))
       warnOfNames("write", options, ["sessionToken", "idempotencyKey", "url", "signal"]);
-    const { idempotencyKey = crypto.randomUUID(), url, signal } = options;
+    const { idempotencyKey = randomUuid(), url, signal } = options;
     const call: Call = {
       group: checkGroup(group),
       headers: { "idempotency-key": idempotencyKey, ...sessionHeader(options) },

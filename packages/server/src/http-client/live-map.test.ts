@@ -88,6 +88,75 @@ test("refusals withdraw a write, or close the map", async () => {
   await expect.poll(() => other.error?.code).toBe("TYPE_CONFLICT");
 });
 
+/** Passes each request through `fn`. */
+function intercept(fn: (send: () => Promise<Response>, url: string, init?: RequestInit) => Promise<Response>): void {
+  const send = fetch;
+  const spy = vi.spyOn(globalThis, "fetch");
+  spy.mockImplementation((url, init) => fn(() => send(url, init), url as string, init));
+  onTestFinished(() => spy.mockRestore());
+}
+
+test("writes that wait for a dead node, or that only it has, hold up no other key", async () => {
+  const [a, b] = [await serve(), await serve()];
+  const map = await open(clientOf([a, b]));
+  await map.set("lost", 1);
+  let release = (): void => {};
+  const released = new Promise<void>((resolve) => (release = resolve));
+  let held = 0;
+  intercept(async (send, url, init) => {
+    if (init?.method !== "POST" || !url.startsWith(a.gateway.url)) return await send();
+    held++;
+    await released;
+    return Response.json({ code: "FORBIDDEN", detail: "" }, { status: 403 });
+  });
+  const first = Promise.allSettled(Array.from({ length: 40 }, (_, index) => map.set(`k${index}`, 1)));
+  const second = map.set("k0", 2);
+  await expect.poll(() => held).toBeGreaterThan(0);
+  await a.gateway.close();
+  await map.set("other", 1);
+  const stored = await b.node.open("m", lwwMap());
+  expect([stored.value()["other"], stored.value()["k0"]]).toEqual([1, undefined]);
+  expect(held).toBeLessThanOrEqual(16);
+  release();
+  await Promise.all([first, second]);
+  expect(stored.value()).toMatchObject({ k0: 2, k39: 1 });
+});
+
+test("a burst keeps the order of each key, and gives way to later writes of others", async () => {
+  const served = await serve();
+  const map = await open(clientOf([served]));
+  const keys = Array.from({ length: 40 }, (_, index) => `k${index}`);
+  await Promise.all(keys.flatMap((key) => [map.set(key, 1), map.delete(key), map.set(key, { z: 1, a: 2 })]));
+  const replica = await served.node.open("m", lwwMap());
+  expect(replica.value()).toEqual(Object.fromEntries(keys.map((key) => [key, { a: 2, z: 1 }])));
+  await replica.mutate((entries) => keys.forEach((key) => entries.delete(key)));
+  await shows(map, {});
+});
+
+test.each([1, 2])("takes a node's answer that comes after the next question, with %i URLs", async (length) => {
+  const nodes = await Promise.all(Array.from({ length }, () => serve()));
+  let answer: (() => void) | undefined;
+  intercept(async (send, url) => {
+    if (url.endsWith("/ready")) await new Promise<void>((resolve) => (answer ? answer() : (answer = resolve)));
+    return await send();
+  });
+  const map = clientOf(nodes).liveMap("m");
+  onTestFinished(() => map.close());
+  const errors = new Set<unknown>();
+  map.subscribe(() => errors.add(map.error));
+  await Promise.all([map.ready(), map.set("k", 1)]);
+  expect([nodes[0]?.node.group("m")?.events, ...errors]).toEqual([1, undefined]);
+});
+
+test("writes on a page without HTTPS", async () => {
+  const served = await serve();
+  vi.stubGlobal("crypto", { getRandomValues: crypto.getRandomValues.bind(crypto) });
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const map = await open(clientOf([served]));
+  await Promise.all([map.set("k", 1), map.set("k", 1)]);
+  expect(served.node.group("m")?.events).toBe(2);
+});
+
 const VIEWS = {
   "without a shape": builtinTypes,
   "as JSON": [jsonMap],

@@ -7,6 +7,8 @@ import type { HttpClientError } from "./error.ts";
 
 /** How long an acknowledged write waits to appear in the watch, before the map asks for it. */
 const CONFIRM_MS = 500;
+/** How many keys keep the session token of their last write. */
+const TOKENS_MAX = 10_000;
 
 /** How a live map writes. */
 export interface LiveMapOptions {
@@ -53,8 +55,10 @@ export class LiveMap<Value = unknown> {
   /** Whether the current connection has sent `ready`. */
   #isReady = false;
   #type: string | undefined;
-  #writing: Promise<unknown> = Promise.resolve();
-  #sessionToken: string | undefined;
+  /** The end of the last write of each key, until then. */
+  readonly #writing = new Map<string, Promise<unknown>>();
+  /** By key, the oldest first. One token for the map would make every key wait for a write that only a dead node has. */
+  readonly #tokens = new Map<string, string | undefined>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** Use `HttpClient.liveMap`. */
@@ -65,7 +69,7 @@ export class LiveMap<Value = unknown> {
     this.#subscriber = {
       group,
       digest: "",
-      connecting: (mayWait) => this.#connecting(mayWait),
+      connecting: (room) => this.#connecting(room),
       receive: (event, body) => this.#receive(event, body),
       fail: (error, isFinal) => this.#fail(error, isFinal),
     };
@@ -114,8 +118,8 @@ export class LiveMap<Value = unknown> {
   }
 
   /**
-   * Sets a key. The map shows the value at once, and withdraws it if the write fails. Writes are sent in order, and settle
-   * as `HttpClient.write` does.
+   * Sets a key. The map shows the value at once, and withdraws it if the write fails. The writes of one key are sent in
+   * order, and do not wait for those of other keys. They settle as `HttpClient.write` does.
    */
   async set(key: string, value: Value): Promise<void> {
     if (value === undefined) throw new TypeError("the value is undefined; to remove a key, call delete");
@@ -144,8 +148,11 @@ export class LiveMap<Value = unknown> {
     this.#checkOpen();
     const [key, json] = args;
     const write: OwnWrite = { key, value: valueFromJson(json) };
-    const sent = this.#writing.then(() => this.#send(write, [{ op, args }]));
-    this.#writing = sent.catch(() => {});
+    const send = (): Promise<void> => this.#send(write, [{ op, args }]);
+    const sent = Promise.resolve(this.#writing.get(key)).then(() => this.#environment.stream.nodes.window.run(send));
+    const end = (): boolean => this.#writing.get(key) === ended && this.#writing.delete(key);
+    const ended: Promise<unknown> = sent.then(end, end);
+    this.#writing.set(key, ended);
     this.#own.set(key, write);
     this.#changed([key]);
     await sent;
@@ -155,7 +162,10 @@ export class LiveMap<Value = unknown> {
     const request = { ...this.#options, type: this.#options.type ?? this.#type ?? "lwwmap", operations };
     write.isSeen = false;
     try {
-      this.#sessionToken = (await this.#environment.write(request, this.#sessionToken)).sessionToken;
+      const tokens = this.#tokens;
+      const { sessionToken } = await this.#environment.write(request, tokens.get(write.key));
+      tokens.delete(write.key);
+      if (tokens.set(write.key, sessionToken).size > TOKENS_MAX) tokens.delete(tokens.keys().next().value as string);
       write.isStored = true;
       if (write.isSeen || this.#shows(write)) this.#drop(write);
       else this.#confirmLater();
@@ -166,13 +176,13 @@ export class LiveMap<Value = unknown> {
     }
   }
 
-  /** The only node with the last write may be gone, and the others would wait for that write each time. */
+  /** The only node with a write may be gone, and the others would wait for that write each time. */
   #forgetLost({ code }: HttpClientError): void {
-    if (code === "TIMEOUT") this.#sessionToken = undefined;
+    if (code === "TIMEOUT") this.#tokens.clear();
   }
 
   #shows({ key, value }: OwnWrite): boolean {
-    return textOf([this.#confirmed.get(key)]) === textOf([value]);
+    return textOf([this.#confirmed.get(key)], sorted) === textOf([value], sorted);
   }
 
   #drop(write: OwnWrite): void {
@@ -195,11 +205,15 @@ export class LiveMap<Value = unknown> {
     return [...this.#own.values()].filter((write) => write.isStored);
   }
 
-  #connecting(mayWait: boolean): string | undefined {
-    const stored = this.#stored();
+  #connecting(room: number): Set<string> {
+    const tokens = new Set<string>();
     this.#isReady = false;
-    for (const write of stored) write.isAwaited = mayWait;
-    return mayWait && stored.length > 0 ? this.#sessionToken : undefined;
+    for (const write of this.#stored()) {
+      const token = this.#tokens.get(write.key);
+      if (token !== undefined && tokens.size < room) tokens.add(token);
+      write.isAwaited = token === undefined || tokens.has(token);
+    }
+    return tokens;
   }
 
   #receive(event: string, { digest = "", type, value = {}, changes }: WatchBody): void {
@@ -263,8 +277,14 @@ export class LiveMap<Value = unknown> {
   }
 }
 
-function textOf(value: unknown): string {
-  return JSON.stringify(valueToJson(value));
+function textOf(value: unknown, replacer?: typeof sorted): string {
+  return JSON.stringify(valueToJson(value), replacer);
+}
+
+/** A node may return the fields of an object in another order. */
+function sorted(_key: string, value: unknown): unknown {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 function put(map: Map<string, unknown>, key: string, value: unknown): void {

@@ -1,26 +1,38 @@
-import { abortable } from "@coppice/storage/basics";
 // Chooses the node that gets new requests.
+import { abortable, pause, withTimeout } from "@coppice/storage/basics";
+import { RequestWindow } from "./request-window.ts";
 
-const PROBE_MS = 1000;
+/** After this time the next node is asked too. The earlier answer still counts, because the line may be slow. */
+const HEAD_START_MS = 1000;
+const PROBE_MS = 30_000;
 
 /** Stays with one node while it answers, so that a program reads its own writes; then takes the next that is ready. */
 export class NodeChoice {
+  /** Limits the concurrent writes of live maps to the chosen node. */
+  readonly window: RequestWindow = new RequestWindow();
   readonly #urls: readonly string[];
   #next = 0;
   #current: string | undefined;
   #searching: Promise<void> | undefined;
-  /** Why each node was passed over in the last search. */
-  reasons = "none has responded yet";
+  #callers = 0;
+  /** Why each node was passed over since the last choice. */
+  readonly #reasons = new Map<string, string>();
 
   constructor(urls: readonly string[]) {
     this.#urls = urls;
   }
 
+  get reasons(): string {
+    return this.#urls.map((url) => `${url} ${this.#reasons.get(url) ?? "has not responded yet"}`).join("; ");
+  }
+
   /** Undefined when no node is ready, or the signal has fired. */
   async choose(signal: AbortSignal): Promise<string | undefined> {
     if (this.#current !== undefined) return this.#current;
+    this.#callers++;
     const searching = (this.#searching ??= this.#search().finally(() => (this.#searching = undefined)));
     await abortable(searching, signal).catch(() => {});
+    this.#callers--;
     return signal.aborted ? undefined : this.#current;
   }
 
@@ -30,24 +42,34 @@ export class NodeChoice {
   }
 
   async #search(): Promise<void> {
-    const reasons: string[] = [];
-    for (const url of [...this.#urls.slice(this.#next), ...this.#urls.slice(0, this.#next)]) {
-      this.#next = (this.#next + 1) % this.#urls.length;
-      const reason = await whyNot(url);
-      if (reason === undefined) {
-        this.#current = url;
-        return;
+    const [urls, failed, search] = [this.#urls, new Set<number>(), new AbortController()];
+    const { signal } = search;
+    const probe = async (index: number): Promise<void> => {
+      const url = urls[index] as string;
+      this.#next = (index + 1) % urls.length;
+      const reason = await withTimeout(PROBE_MS, late, [signal], (limit) => whyNot(url, limit));
+      if (signal.aborted) return;
+      if (reason !== undefined) {
+        this.#reasons.set(url, reason);
+        return void failed.add(index);
       }
-      reasons.push(`${url} ${reason}`);
-    }
-    this.reasons = reasons.join("; ");
+      [this.#current, this.#next] = [url, (index + 1) % urls.length];
+      this.#reasons.clear();
+      this.window.moveTo(url);
+      search.abort();
+    };
+    while (!signal.aborted && failed.size < urls.length && this.#callers > 0)
+      await Promise.race([probe(this.#next), pause(HEAD_START_MS, signal)]);
+    search.abort();
   }
 }
 
+const late = (): Error => new Error("timed out");
+
 /** Asks without a token: the versions that refuse that are the ones that ignore idempotency keys. */
-async function whyNot(url: string): Promise<string | undefined> {
+async function whyNot(url: string, signal: AbortSignal): Promise<string | undefined> {
   try {
-    const response = await fetch(`${url}/v1/ready`, { redirect: "error", signal: AbortSignal.timeout(PROBE_MS) });
+    const response = await fetch(`${url}/v1/ready`, { redirect: "error", signal });
     await response.arrayBuffer();
     if (response.status === 401) return "runs a version without idempotency keys";
     return response.ok ? undefined : `answers ${response.status}`;
