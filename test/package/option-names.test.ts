@@ -87,6 +87,7 @@ const THROWING: Calls = {
   "CollectOptions collect": (odd) => node.collect("views", odd),
   "SignalOptions acknowledgeLoss": (odd) => node.acknowledgeLoss(odd),
   "CaughtUpOptions caughtUp": (odd) => node.caughtUp(odd),
+  "SignalOptions whenPinned": (odd) => node.whenPinned("views", odd),
   "DeliverOptions deliver": (odd) => node.deliver(odd),
   "LeaveOptions leave": (odd) => node.leave(odd),
   "ShareOptions share": (odd) => node.share("views", "read", odd),

@@ -169,6 +169,12 @@ class Internals {
     return this.#open.driver.onStop(fn);
   }
 
+  /** Whether the node gets a group from its peers only on demand. */
+  get isPartial(): boolean {
+    const { replicate, transport } = this.#role.driver.options;
+    return replicate !== undefined && transport !== undefined;
+  }
+
   /** See {@link selectBelow}. */
   selectBelow(id: GroupId): () => void {
     return selectBelow(this.#open, id);

@@ -99,6 +99,10 @@ export class FleetRole extends MemberRole {
     await this.fleet.lookUp(selection, true, undefined);
   }
 
+  override whenPinned(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
+    return this.fleet.lookUp(selectionOf(id), true, signal);
+  }
+
   override async unpin(id: GroupId): Promise<void> {
     const selection = selectionOf(id);
     this.#pins.get(selection)?.();

@@ -185,12 +185,23 @@ export class BaseNode implements AsyncDisposable {
 
   /**
    * Replicates a group and all groups below it while they are closed, and across restarts. It requires the option
-   * `replicate`. Resolves once the pin is stored, before the groups have arrived. Rejects with `INVALID_OPTIONS`,
-   * `CLOSED`.
+   * `replicate`. Resolves once the pin is stored, before the groups have arrived; see {@link whenPinned}. Rejects with
+   * `INVALID_OPTIONS`, `CLOSED`.
    */
   async pin(id: GroupId): Promise<void> {
     this.#driver.checkOpen();
     await this.#role.pin(id);
+  }
+
+  /**
+   * Resolves once this node has stored what its peers have of a pinned id, as far as the user may read it (*preview*). While
+   * it is offline, it waits for a connection. Rejects with `INVALID_OPTIONS` if the id is not pinned, `FORBIDDEN`,
+   * `NOT_REPLICATED`, `LIMIT_EXCEEDED`, `STORAGE_FAILED` or `CLOSED`, and on abort with the signal's reason.
+   */
+  async whenPinned(id: GroupId, options: SignalOptions = {}): Promise<void> {
+    this.#driver.checkOpen();
+    await this.#role.whenPinned(id, checkSignal("whenPinned", options));
+    await this.sync(options);
   }
 
   /** Removes the {@link pin} with the same id. The local copies stay until they are forgotten. */

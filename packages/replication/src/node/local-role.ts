@@ -17,6 +17,7 @@ import { statusOf } from "./group-status.ts";
 import { activate, known, nextMove, tryToLoad } from "./groups.ts";
 import { type PeerStatus, peerStatus } from "./node-reports.ts";
 import { PeerWaits } from "./peer-waits.ts";
+import { awaitDownload } from "./pin-download.ts";
 import { Pins } from "./pins.ts";
 import type { NodeHooks, OpenOptions, Role, SaveFacts } from "./role.ts";
 import { type Roster, rosterOf } from "./settings.ts";
@@ -173,6 +174,10 @@ export class LocalRole implements Role {
 
   pin(id: GroupId): Promise<void> {
     return this.#pins.pin(id);
+  }
+
+  whenPinned(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
+    return awaitDownload(this, id, signal, () => this.#pins.checkPinned(id));
   }
 
   unpin(id: GroupId): Promise<void> {

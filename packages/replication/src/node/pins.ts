@@ -61,6 +61,14 @@ export class Pins {
     if (this.#pins.delete(selection)) await this.#write();
   }
 
+  /** Throws `INVALID_OPTIONS` unless a pin or the option `replicate` covers an id. */
+  checkPinned(id: GroupId): void {
+    this.#check("whenPinned");
+    const selection = selectionOf(id);
+    if ([...this.#pins, ...(this.#driver.options.replicate ?? [])].some((pin) => selection.startsWith(pin))) return;
+    throw invalid(`${formatGroupId(id)} is not pinned: call pin before whenPinned`);
+  }
+
   #check(method: string): void {
     if (this.#driver.core.selection.isPartial) return;
     throw invalid(`${method} is for nodes with the option replicate: this one holds all groups of its domains`);

@@ -67,6 +67,7 @@ export interface Role extends HostEnvironment, LinkConditions {
   host(group: Group, type: AnyCrdtType): GroupHost;
   delete(id: GroupId, signal: AbortSignal | undefined): Promise<void>;
   pin(id: GroupId): Promise<void>;
+  whenPinned(id: GroupId, signal: AbortSignal | undefined): Promise<void>;
   unpin(id: GroupId): Promise<void>;
   forget(id: GroupId): Promise<void>;
   snapshot(id: GroupId | undefined, signal: AbortSignal | undefined): Promise<void>;

@@ -77,6 +77,7 @@ export interface SentNews extends Omit<News, "rows" | "updates"> {
 export type Forwarded =
   | "delete"
   | "pin"
+  | "whenPinned"
   | "unpin"
   | "forget"
   | "verify"

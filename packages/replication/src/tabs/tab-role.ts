@@ -82,6 +82,10 @@ export class TabRole extends LocalRole implements TabCalls {
     return this.call("pin", id);
   }
 
+  override whenPinned(id: GroupId, signal: AbortSignal | undefined): Promise<void> {
+    return this.call("whenPinned", id, signal);
+  }
+
   override unpin(id: GroupId): Promise<void> {
     return this.call("unpin", id);
   }

@@ -361,6 +361,15 @@ describe("as a client", () => {
     await expect.poll(() => saveState(b).getSnapshot().setAside).toBe(0);
   });
 
+  it("any tab can wait for a pin", async () => {
+    const { server, client } = await serve();
+    const [a, b] = [await client(), await client()];
+    await (await server.open(["list", 1], map)).mutate((m) => m.set("k", 1));
+    await b.pin(["list"]);
+    await Promise.all([b.whenPinned(["list"]), a.connect("memory:/server")]);
+    expect(b.group(["list", 1])?.events).toBe(1);
+  });
+
   it("all below an id stays selected while any tab wants it", async () => {
     const { server, client } = await serve();
     const [a, b] = [await client(), await client()];

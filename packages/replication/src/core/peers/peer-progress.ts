@@ -27,6 +27,8 @@ export class PeerProgress {
   declare waitsSince: number | undefined;
   /** Whether a listed group was not requested, because a program is asking for it. That question may stay unanswered. */
   declare hasLeftToProbe: boolean | undefined;
+  /** The keys of the groups that have reached the peer's vector since the last wait for a pin began. */
+  declare reached: Set<string> | undefined;
   /** The keys of the fences behind requested lists that the peer has not answered. */
   readonly fences: Set<string> = new Set();
   lastFence = 0;

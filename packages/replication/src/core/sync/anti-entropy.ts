@@ -271,8 +271,9 @@ export class AntiEntropy {
     this.#core.selection.heard(peer, group, vector);
     this.#responder()?.onVector(peer, group, message);
     if (intent === "answer") this.#answered(peer, group, vector, isNewEpoch);
-    if (group.vector.includes(vector)) this.#core.compared(group, vector.size > 0);
-    else this.request(peer, group, vector);
+    if (!group.vector.includes(vector)) return this.request(peer, group, vector);
+    peer.progress.reached?.add(group.key);
+    this.#core.compared(group, vector.size > 0);
   }
 
   onState(peer: Peer, message: State): void {
