@@ -7,13 +7,14 @@ import { backoffMs, onAbort, pause } from "@coppice/storage/basics";
 import * as Y from "yjs";
 import type { YjsReplica } from "./awareness.ts";
 import { Mirror, type MirrorEnvironment } from "./mirror.ts";
-import { isSuccessor, originOf, recordOrigin } from "./subdocuments.ts";
-import { blankUpdate, difference, initialUpdate, isEmpty, wouldChange } from "./updates.ts";
+import { noteFirstContent } from "./moved-subdocuments.ts";
+import { createSubdocuments, isCreatedHere, isSuccessor, originOf, recordOrigin } from "./subdocuments.ts";
+import { type Template, blankUpdate, difference, initialUpdate, isBlank, isEmpty, wouldChange } from "./updates.ts";
 
 /**
  * What happens to edits. Only `write` saves them. `loading`: the stored copy has not been read yet. `read`, `none`: the
  * user's access level. `outdated`: a newer version has locked this one out. `closed`: the provider is not connected.
- * `unavailable`, only with `create: false`: this device has no copy, and the server does not answer.
+ * `unavailable`, for a subdocument or with `create: false`: this device has no copy, and the server does not answer.
  */
 export type ProviderMode = "loading" | "write" | "read" | "none" | "outdated" | "closed" | "unavailable";
 
@@ -29,8 +30,12 @@ export interface DocumentPast {
   held?: ReadonlyMap<number, number>;
   /** The client id of initial content that only the application's document has so far. */
   provisional?: number | undefined;
-  /** Whether it has initial content that the replica has not got yet. */
-  hasTemplate?: boolean;
+  /** Its initial content, until the replica has got that. */
+  template?: Template | undefined;
+  /** Whether it has written to the group. */
+  hasPushed?: boolean;
+  /** For a subdocument, whether it was created here, or has got a stored copy or a peer's answer. */
+  hasContent?: boolean;
   /** Whether it has content that must not reach the group any more. */
   isReplaced?: boolean;
   /** The mode in which a notice has reported its unsaved edits. */
@@ -46,7 +51,7 @@ export interface DocumentLinkEnvironment extends MirrorEnvironment {
   readonly type: AnyCrdtType;
   readonly past: DocumentPast;
   readonly initialContent: ((doc: Y.Doc) => void) | undefined;
-  /** The option of the provider; undefined for a subdocument. */
+  /** The option of the provider; for a subdocument, true if it is new. */
   readonly create: boolean | undefined;
   /** Whether a writer has created the document here, so that no peer needs to be asked for it. */
   readonly isNew: boolean;
@@ -137,9 +142,21 @@ export class DocumentLink {
     this.#opened?.close();
   }
 
+  /** Whether this is a subdocument whose content has yet to arrive. Its edits are stored anyway, and merge with that content. */
+  get isMissing(): boolean {
+    const { root, past } = this.#environment;
+    return root !== undefined && past.hasContent !== true && root.#environment.past.template === undefined;
+  }
+
+  /** The mode for an editor, which must not offer a missing subdocument as an empty one. */
+  get shownMode(): ProviderMode {
+    if (!this.isMissing || !this.#forwards) return this.mode;
+    return this.#hasWaited ? "unavailable" : "loading";
+  }
+
   /** Whether the document shows the stored content. A client that has none waits for its server. */
   get isLoaded(): boolean {
-    if (this.replica === undefined || this.mode === "loading") return false;
+    if (this.replica === undefined || this.mode === "loading" || this.isMissing) return false;
     if (this.#isEarly) return this.#isCurrent;
     const { node, doc } = this.#environment;
     return this.#hasWaited || node.login === undefined || !isEmpty(doc);
@@ -168,12 +185,16 @@ export class DocumentLink {
   }
 
   #push(mirror: Mirror, update: Uint8Array): void {
-    const { past } = this.#environment;
-    const isBlind = past.hasTemplate === true && !this.isSynced && isEmpty(mirror.live);
-    past.hasTemplate = false;
+    const { node, doc, past } = this.#environment;
+    const { template } = past;
+    const isBlind = template !== undefined && !this.isSynced && isEmpty(mirror.live);
+    if (isBlank(mirror.live)) noteFirstContent(node, this.id, doc);
+    past.template = undefined;
+    past.hasPushed = true;
     mirror.push(update);
     if (isBlind && this.#opened !== undefined) markBlind(this.#opened);
     this.#recordOrigin();
+    if (template !== undefined) createSubdocuments(doc, template);
   }
 
   get #isRunning(): boolean {
@@ -231,6 +252,7 @@ export class DocumentLink {
     replica.onDelete(review);
     replica.onAccess(review);
     this.#stops.push(node.onLogin(compare));
+    if (node.login === undefined && this.isMissing) this.#stops.push(node.onPeer(() => this.isMissing && compare()));
     // A subdocument that was inserted here has nothing to download, unless it was moved by its guid.
     this.#hasWaited ||= this.#environment.isNew && !isSuccessor(doc);
     if (node.login !== undefined) this.#limitWait(replica);
@@ -321,7 +343,9 @@ export class DocumentLink {
     await replica.synced({ signal }).catch(unless("NOT_REPLICATED", "FORBIDDEN"));
     if (signal.aborted) return;
     this.#isCurrent = this.#hasWaited = true;
-    this.isSynced = node.login === undefined;
+    // A partial member without peers knows nothing of a subdocument that it has never opened.
+    const isCutOff = this.isMissing && internalsOf(node).isPartial && !replica.status.isCompared;
+    this.isSynced = node.login === undefined && !isCutOff;
     this.#review();
     // `synced` is content with a comparison on an earlier connection.
     while (!this.isSynced && !signal.aborted && node.login === "accepted") {
@@ -406,7 +430,12 @@ export class DocumentLink {
   }
 
   #modeOf(replica: YjsReplica, { live, required }: Mirror): ProviderMode {
-    const { doc, version, initialContent, create } = this.#environment;
+    const { doc, past, version, initialContent, create } = this.#environment;
+    past.hasContent ||=
+      this.isSynced ||
+      replica.status.isCompared ||
+      (isCreatedHere(doc) && !isSuccessor(doc)) ||
+      (past.hasPushed !== true && !isEmpty(live));
     if (required > version) return "outdated";
     this.#isKnown ||= this.isSynced || !isEmpty(live) || replica.status.isCompared;
     if (create === false && !this.#isKnown) return this.#hasWaited ? "unavailable" : "loading";
@@ -445,10 +474,13 @@ export class DocumentLink {
   #begin(mirror: Mirror): void {
     const { doc, past, initialContent, create } = this.#environment;
     if (initialContent !== undefined && create !== false) {
-      const { update, client } = initialUpdate(initialContent);
-      past.provisional = create ? undefined : client;
-      past.hasTemplate = this.#isAhead = true;
-      mirror.show(update);
+      const template = initialUpdate(initialContent);
+      if (!create && template.subdocuments.size > 0)
+        throw new TypeError("initialContent cannot fill subdocuments unless the option create is true");
+      past.provisional = create ? undefined : template.client;
+      past.template = template;
+      this.#isAhead = true;
+      mirror.show(template.update);
     }
     if (!create || !isEmpty(doc)) return;
     this.#isAhead = true;

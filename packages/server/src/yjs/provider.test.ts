@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
 import * as Y from "yjs";
-import { createNode, gCounter, saveState } from "../index.ts";
+import { createMemoryNetwork, createNode, gCounter, saveState } from "../index.ts";
 import { createKey, sealed } from "../sealed/index.ts";
 import { type ProviderEvents, YjsProvider, yjsDoc } from "./index.ts";
 import { type Editor, NOTE, Office } from "./office.test-support.ts";
@@ -355,6 +355,127 @@ describe("subdocuments", () => {
     await expect.poll(() => eventsAt(office.server)).toBe(3);
     await expect(bob.open([...NOTE, "private"], yjsDoc())).rejects.toMatchObject({ code: "FORBIDDEN" });
     expect([eventsAt(bob), bob.group([...NOTE, "private"])]).toEqual([2, undefined]);
+  });
+
+  it("are unavailable until they arrive, also after an edit or a move", { tags: "deep" }, async () => {
+    await using office = await Office.start();
+    const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+    const { guid } = addPage(ann.doc, "a");
+    await expect.poll(() => pageOf(bob.doc) && office.server.group([...NOTE, "~subdocument", guid])?.events).toBe(1);
+    await office.unplug("bob");
+    const first = bob.provider.subdocument(pageOf(bob.doc) as Y.Doc);
+    await expect.poll(() => first.mode).toBe("unavailable");
+    const page = bob.provider.subdocument(bob.doc.getMap("pages").set("home", new Y.Doc({ guid })));
+    const modes: string[] = [];
+    page.on("mode", (mode) => modes.push(mode));
+    page.doc.getText("body").insert(0, "a");
+    await expect.poll(() => page.mode).toBe("unavailable");
+    expect([first.mode, bob.provider.mode, page.doc.isLoaded]).toEqual(["closed", "write", false]);
+    await Promise.all([office.plug("bob"), page.doc.whenLoaded]);
+    expect([page.doc.getText("body").toJSON(), ...modes]).toEqual(["aa", "loading", "unavailable", "write"]);
+  });
+
+  it("are unavailable on a partial member without peers", { tags: "deep" }, async () => {
+    const network = createMemoryNetwork();
+    await using desktop = await createNode({ transport: network.transport("desktop") });
+    await using phone = await createNode({ transport: network.transport("phone"), replicate: "opened" });
+    await phone.connect("memory:/desktop");
+    using theirs = new YjsProvider(desktop, NOTE, new Y.Doc());
+    using ours = new YjsProvider(phone, NOTE, new Y.Doc());
+    addPage(theirs.doc, "a");
+    await expect.poll(() => pageOf(ours.doc)).toBeDefined();
+    await phone.disconnect(desktop.id);
+    const page = ours.subdocument(pageOf(ours.doc) as Y.Doc);
+    await expect.poll(() => page.mode).toBe("unavailable");
+    await Promise.all([phone.connect("memory:/desktop"), page.doc.whenSynced]);
+    expect([page.mode, page.doc.getText("body").toJSON()]).toEqual(["write", "a"]);
+  });
+
+  it.for([true, undefined])(
+    "that are empty open offline where they were made or pinned (create: %s)",
+    { tags: "deep" },
+    async (create) => {
+      await using office = await Office.start();
+      const initialContent = (draft: Y.Doc) => draft.getMap("pages").set("first", new Y.Doc({ guid: "first" }));
+      const [ann, bob] = [await office.edit("ann", { create, initialContent }), await office.device("bob")];
+      await ann.doc.whenSynced;
+      addPage(ann.doc, "");
+      await expect.poll(() => [...office.server.groups()].filter(({ events }) => events > 0)).toHaveLength(3);
+      ann.provider.destroy();
+      await bob.pin(NOTE);
+      await bob.whenPinned(NOTE);
+      for (const user of ["ann", "bob"]) {
+        await office.unplug(user);
+        const { doc, provider } = await office.edit(user, { create: false });
+        await doc.whenLoaded;
+        const pages = [...doc.subdocs].map((page) => provider.subdocument(page));
+        await Promise.all(pages.map((page) => page.doc.whenLoaded));
+        expect(pages.map(({ mode }) => mode)).toEqual(["write", "write"]);
+      }
+      expect(office.notices).toEqual([]);
+    },
+  );
+
+  it("have their own mode and cursors", async () => {
+    await using office = await Office.start();
+    const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+    const ours = ann.provider.subdocument(addPage(ann.doc, "a"));
+    const inner = ours.subdocument(addPage(ours.doc, "b"));
+    const theirs = bob.provider.subdocument(await load(bob.doc));
+    expect(ann.provider.subdocument(inner.doc)).toBe(inner);
+    for (const doc of [ann.doc, theirs.doc]) expect(() => ann.provider.subdocument(doc)).toThrow(TypeError);
+    const seen = () =>
+      expect.poll(() =>
+        [ann.provider, ours, inner].map(({ awareness }) => awareness.getStates().get(theirs.doc.clientID)?.["name"]),
+      );
+    theirs.awareness.setLocalState({ name: "Bob" });
+    await seen().toEqual([undefined, "Bob", undefined]);
+    bob.provider.disconnect();
+    expect(theirs.mode).toBe("closed");
+    await seen().not.toContain("Bob");
+    bob.provider.connect();
+    await seen().toContain("Bob");
+    theirs.destroy();
+    await seen().not.toContain("Bob");
+    theirs.doc.getText("body").insert(0, "a");
+    await bodyOf(ours.doc).toBe("aa");
+    office.grant("ann", "read");
+    await expect.poll(() => inner.mode).toBe("read");
+  });
+
+  it("get their initial content once, at any depth", { tags: "deep" }, async () => {
+    await using office = await Office.start();
+    const initialContent = (draft: Y.Doc): void => {
+      for (const guid of ["outer", "inner"]) {
+        draft = draft.getMap("pages").set("home", new Y.Doc({ guid }));
+        draft.getText("body").insert(0, guid);
+      }
+    };
+    for (const user of ["ann", "bob"]) {
+      const node = await office.device(user, false);
+      const { doc, provider } = await office.edit(user, { create: true, initialContent });
+      await doc.whenLoaded;
+      provider.destroy();
+      await office.plug(user);
+      await expect.poll(() => saveState(node).getSnapshot().status).toBe("saved on the server");
+    }
+    const outer = await load((await office.edit("eve")).doc);
+    await bodyOf(outer).toBe("outer");
+    await bodyOf(await load(outer)).toBe("inner");
+    expect(office.notices).toEqual([]);
+  });
+
+  it.for([false, true])("raise a notice if their root is duplicated without them (copied: %s)", async (copies) => {
+    const messages: string[] = [];
+    await using node = await createNode({ onNotice: ({ message }) => messages.push(message) });
+    using copy = new YjsProvider(node, NOTE, new Y.Doc(), { create: true });
+    await copy.doc.whenLoaded;
+    const original = new Y.Doc();
+    const page = addPage(original, "text");
+    Y.applyUpdate(copy.doc, Y.encodeStateAsUpdate(original));
+    if (copies) Y.applyUpdate(pageOf(copy.doc) as Y.Doc, Y.encodeStateAsUpdate(page));
+    await load(copy.doc);
+    expect(messages.filter((message) => message.includes("without its content"))).toHaveLength(copies ? 0 : 1);
   });
 
   it("have their content at whenLoaded after a move by guid", async () => {

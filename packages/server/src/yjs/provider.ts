@@ -12,7 +12,7 @@ import { type DocumentVersionOptions, checkVersions } from "../schema-version.ts
 import { Awareness, type YjsReplica } from "./awareness.ts";
 import { DocumentLink, type DocumentPast, type ProviderMode } from "./document-link.ts";
 import { noteMove } from "./moved-subdocuments.ts";
-import { followSubdocuments, guardClientIds, isCreatedHere } from "./subdocuments.ts";
+import { followSubdocuments, guardClientIds, isCreatedHere, isSuccessor, parentOf } from "./subdocuments.ts";
 
 /** Options of {@link YjsProvider}. */
 export interface YjsProviderOptions extends DocumentVersionOptions {
@@ -28,7 +28,7 @@ export interface YjsProviderOptions extends DocumentVersionOptions {
   readonly create?: boolean | undefined;
   /**
    * Writes the content of a new document into the `Y.Doc` that it is given. If it writes the same on every device, the
-   * content appears once, however many devices create the document.
+   * content appears once, however many devices create the document. With `create: true`, it may also fill subdocuments.
    */
   readonly initialContent?: (doc: Doc) => void;
 }
@@ -86,6 +86,12 @@ export class YjsProvider implements Disposable {
   readonly #listeners = new Map<string, Set<(value: never) => void>>();
   readonly #onDestroy = (): void => this.destroy();
   #link: DocumentLink | undefined;
+  /** Set in the provider of a subdocument, which only shows a link that the root's provider owns. */
+  #root: YjsProvider | undefined;
+  readonly #links = new WeakMap<Doc, DocumentLink>();
+  readonly #children = new Map<Doc, YjsProvider>();
+  /** Whether the provider of a subdocument is connected. */
+  #follows = false;
   /** The links of subdocuments that a newer version has locked this one out of. */
   readonly #outdated = new Set<DocumentLink>();
   #stopSubdocuments: (() => void) | undefined;
@@ -127,7 +133,7 @@ export class YjsProvider implements Disposable {
 
   /** Make the editor read-only unless this is `write`. */
   get mode(): ProviderMode {
-    const mode = this.#link?.mode ?? "closed";
+    const mode = this.#link?.shownMode ?? "closed";
     return mode === "write" && this.#outdated.size > 0 ? "outdated" : mode;
   }
 
@@ -145,11 +151,37 @@ export class YjsProvider implements Disposable {
   }
 
   /**
+   * Loads a subdocument at any depth, and returns a provider with its own mode, status and cursors (*preview*). That is the
+   * same object until it is destroyed. Disconnecting or destroying it ends only its cursors and events: the root's provider
+   * stores the subdocument, and emits `replaced` for it. Throws `TypeError` for any other document.
+   */
+  subdocument(doc: Doc): YjsProvider {
+    if (this.#root !== undefined) return this.#root.subdocument(doc);
+    let above = doc instanceof Doc ? parentOf(doc) : undefined;
+    while (above !== undefined && above !== this.doc) above = parentOf(above);
+    if (above === undefined)
+      throw new TypeError(
+        "subdocument takes a Y.Doc within the provider's document; insert it, or get it from its parent again",
+      );
+    const child = this.#children.get(doc) ?? new YjsProvider(this.#node, this.#id, doc, { connect: false });
+    child.#root = this;
+    this.#children.set(doc, child);
+    child.connect();
+    return child;
+  }
+
+  /**
    * Opens the group, and exchanges what either side lacks. Content arrives after this call has returned. It does nothing
    * if the provider is connected or destroyed, and throws `TypeError` after the event `replaced`.
    */
   connect(): void {
     if (this.#link !== undefined || this.#isDestroyed) return;
+    if (this.#root !== undefined) {
+      this.doc.load();
+      this.#follows = true;
+      this.#link = this.#root.#links.get(this.doc);
+      return queueMicrotask(() => this.#report());
+    }
     if (pastOf(this.doc, this.#id).isReplaced === true)
       throw new TypeError(`this Y.Doc has content that ${formatGroupId(this.#id)} has dropped; use a new one`);
     this.#link = this.#newLink(this.doc, this.#id);
@@ -165,14 +197,17 @@ export class YjsProvider implements Disposable {
     this.#stopSubdocuments?.();
     this.#stopSubdocuments = undefined;
     this.#join(undefined);
-    link?.stop();
+    this.#follows = false;
+    if (this.#root === undefined) link?.stop();
     this.#report();
   }
 
   /** Disconnects, and ends the awareness and all listeners; idempotent. Destroying the document calls it. */
   destroy(): void {
+    if (this.#root !== undefined && !this.#isDestroyed) this.#root.#children.delete(this.doc);
     this.#isDestroyed = true;
     this.disconnect();
+    for (const child of this.#children.values()) child.destroy();
     this.awareness.destroy();
     this.doc.off("destroy", this.#onDestroy);
     this.#listeners.clear();
@@ -217,7 +252,7 @@ export class YjsProvider implements Disposable {
     const link: DocumentLink = new DocumentLink({
       ...this.#options,
       initialContent: isRoot ? this.#options.initialContent : undefined,
-      create: isRoot ? this.#options.create : undefined,
+      create: isRoot ? this.#options.create : (isCreatedHere(doc) && !isSuccessor(doc)) || undefined,
       isNew: isRoot ? this.#options.create === true : isWritable() && isCreatedHere(doc),
       isWritable,
       root: isRoot ? undefined : this.#link,
@@ -232,7 +267,7 @@ export class YjsProvider implements Disposable {
         pastOf(this.doc, this.#id).isReplaced = true;
         this.#end("replaced", "its content was replaced; continue with a new Y.Doc");
       },
-      failed: (error) => (isRoot ? this.#end("error", String(error), error) : this.#notSaved(link.id, String(error))),
+      failed: (error) => (isRoot ? this.#end("error", String(error), error) : this.#failSubdocument(doc, link, error)),
     });
     return link;
   }
@@ -241,6 +276,8 @@ export class YjsProvider implements Disposable {
   #store(doc: Doc): () => void {
     try {
       const link = this.#newLink(doc, subdocumentId(this.#id, doc.guid));
+      this.#links.set(doc, link);
+      queueMicrotask(() => this.#reportChild(doc));
       return () => {
         link.stop();
         this.#reportSubdocument(doc, link);
@@ -249,6 +286,14 @@ export class YjsProvider implements Disposable {
       this.#notSaved(this.#id, `the subdocument ${doc.guid} cannot be stored: ${String(error)}`);
       return () => {};
     }
+  }
+
+  #failSubdocument(doc: Doc, link: DocumentLink, error: unknown): void {
+    this.#notSaved(link.id, String(error));
+    link.stop();
+    this.#reportSubdocument(doc, link);
+    const child = this.#children.get(doc);
+    if (child !== undefined) child.#emit("error", error);
   }
 
   #end(name: "replaced" | "error", reason: string, error?: unknown): void {
@@ -272,11 +317,11 @@ export class YjsProvider implements Disposable {
     const told = this.#told;
     const [former, origin] = [this.#origin, this.#link?.origin];
     this.#origin = origin;
-    if (origin !== undefined && (former ?? origin) !== origin) this.#linkSubdocuments();
+    if (this.#root === undefined && origin !== undefined && (former ?? origin) !== origin) this.#linkSubdocuments();
     this.#join(this.#link?.replica);
     if (told.mode !== this.mode) this.#emit("mode", (told.mode = this.mode));
     if (told.status !== this.status) this.#emit("status", { status: (told.status = this.status) });
-    this.#tellDocument(this.doc, this.#link);
+    if (this.#root === undefined) this.#tellDocument(this.doc, this.#link);
     if (told.synced === this.synced) return;
     told.synced = this.synced;
     for (const name of ["synced", "sync"] as const) this.#emit(name, told.synced);
@@ -287,7 +332,15 @@ export class YjsProvider implements Disposable {
     if (link.mode === "outdated") this.#outdated.add(link);
     else this.#outdated.delete(link);
     if (size !== this.#outdated.size) this.#report();
+    this.#reportChild(doc);
     this.#tellDocument(doc, link);
+  }
+
+  #reportChild(doc: Doc): void {
+    const child = this.#children.get(doc);
+    if (child === undefined || !child.#follows) return;
+    child.#link = this.#links.get(doc);
+    child.#report();
   }
 
   /** Yjs derives `whenLoaded` and `whenSynced` from these events. */

@@ -1,7 +1,7 @@
 // Finds the subdocuments of a document that are in use, at any depth.
 import { isRestoredEpoch } from "@coppice/replication/internal";
 import * as Y from "yjs";
-import { isEmpty } from "./updates.ts";
+import { type Template, blankUpdate, isEmpty } from "./updates.ts";
 
 interface SubdocumentChange {
   readonly added: ReadonlySet<Y.Doc>;
@@ -12,6 +12,7 @@ interface SubdocumentChange {
 /** The instances of each subdocument of a root, by guid. */
 const instancesOf = new WeakMap<Y.Doc, Map<string, WeakSet<Y.Doc>>>();
 const successors = new WeakSet<Y.Doc>();
+const fromTemplates = new WeakSet<Y.Doc>();
 
 /**
  * Calls `use` with each subdocument once it is loaded or written to, and calls its result when it is removed or destroyed.
@@ -77,9 +78,24 @@ export function recordOrigin(root: Y.Doc, origin: number): void {
   if (recordedOrigin(root) !== origin) root.getMap(ORIGIN).set("epoch", origin);
 }
 
+export function parentOf({ _item: item }: Y.Doc): Y.Doc | undefined {
+  return item?.parent instanceof Y.AbstractType ? (item.parent.doc ?? undefined) : undefined;
+}
+
 /** Whether this instance of its parent has inserted a subdocument. */
-export function isCreatedHere({ _item: item }: Y.Doc): boolean {
-  return item !== null && item.parent instanceof Y.AbstractType && item.id.client === item.parent.doc?.clientID;
+export function isCreatedHere(doc: Y.Doc): boolean {
+  return fromTemplates.has(doc) || (doc._item !== null && doc._item.id.client === parentOf(doc)?.clientID);
+}
+
+/** Creates the subdocuments that initial content has inserted, so that they do not count as missing. */
+export function createSubdocuments(parent: Y.Doc, { client, subdocuments }: Template): void {
+  for (const doc of parent.subdocs) {
+    if (doc._item?.id.client !== client) continue;
+    fromTemplates.add(doc);
+    const template = subdocuments.get(doc.guid);
+    if (isEmpty(doc) || template !== undefined) Y.applyUpdate(doc, template?.update ?? blankUpdate());
+    if (template !== undefined) createSubdocuments(doc, template);
+  }
 }
 
 /** Whether its root has had another instance with the same guid. */

@@ -6,6 +6,12 @@ export function isEmpty(doc: Y.Doc): boolean {
   return doc.store.clients.size === 0;
 }
 
+/** Whether a document has nothing but a {@link blankUpdate}. */
+export function isBlank({ store }: Y.Doc): boolean {
+  for (const structs of store.clients.values()) if (structs.some((struct) => struct instanceof Y.Item)) return false;
+  return true;
+}
+
 /** What `from` has beyond the state vector of `to`, and all its deletions. */
 export function difference(from: Y.Doc, to: Y.Doc): Uint8Array {
   return Y.encodeStateAsUpdate(from, Y.encodeStateVector(to));
@@ -28,26 +34,50 @@ export function wouldChange(update: Uint8Array, { store }: Y.Doc): boolean {
   );
 }
 
+/** The initial content of a document. */
+export interface Template {
+  readonly update: Uint8Array;
+  readonly client: number;
+  /** Those with content, by guid. */
+  readonly subdocuments: ReadonlyMap<string, Template>;
+}
+
 /**
  * Returns what `fill` writes into a new document, under a client id that is the hash of that content. Equal content is
  * therefore the same update on every device, and counts once. A fixed id would corrupt documents once the content changes.
  */
-export function initialUpdate(fill: (doc: Y.Doc) => void): { readonly update: Uint8Array; readonly client: number } {
+export function initialUpdate(fill: (doc: Y.Doc) => void): Template {
   const doc = new Y.Doc();
   doc.clientID = 0;
   const result: unknown = fill(doc);
-  const structs = doc.store.clients.get(0) ?? [];
   if (result instanceof Promise) throw new TypeError("initialContent must be synchronous");
   if ([...doc.store.clients.keys()].some((client) => client !== 0))
     throw new TypeError("initialContent must write to the document that it is given, and not apply updates of another");
-  if (![...doc.subdocs].every(isEmpty)) throw new TypeError("initialContent cannot fill subdocuments");
+  return templateOf(doc);
+}
+
+function templateOf(doc: Y.Doc): Template {
+  // Yjs changes the client id of a subdocument when it is inserted.
+  if (doc.store.clients.size > 1)
+    throw new TypeError("initialContent must insert a subdocument first, and then write to it");
+  setClient(doc, 0);
   const client = new DataView(sha256(Y.encodeStateAsUpdate(doc)).slice().buffer).getUint32(0);
+  setClient(doc, client);
+  const filled = [...doc.subdocs].filter((each) => !isEmpty(each));
+  const subdocuments = new Map(filled.map((each) => [each.guid, templateOf(each)]));
+  return { update: Y.encodeStateAsUpdate(doc), client, subdocuments };
+}
+
+/** Renames the only writer of a document. */
+function setClient({ store: { clients } }: Y.Doc, client: number): void {
+  const [structs] = clients.values();
+  if (structs === undefined) return;
   for (const struct of structs) {
     const ids = struct instanceof Y.Item ? [struct.id, struct.origin, struct.rightOrigin] : [struct.id];
     for (const id of ids) if (id !== null) id.client = client;
   }
-  if (doc.store.clients.delete(0)) doc.store.clients.set(client, structs);
-  return { update: Y.encodeStateAsUpdate(doc), client };
+  clients.clear();
+  clients.set(client, structs);
 }
 
 /** An update that shows nothing, and leaves a document non-empty. It tells a document that was created from one that is missing. */
