@@ -36,8 +36,9 @@ export type ServerErrorCode =
   | "NOT_READY"
   /** The `Origin` header names no origin that was allowed. */
   | "ORIGIN_NOT_ALLOWED"
-  /** `If-Match` or `If-None-Match` names another state than the group has; nothing was changed. */
+  /** A server of a fleet has more groups to load than it can decode in time. */
   | "OVERLOADED"
+  /** `If-Match` or `If-None-Match` names another state than the group has; nothing was changed. */
   | "PRECONDITION_FAILED"
   /** Too many requests, messages, watchers, or rejected tokens. */
   | "RATE_LIMITED"

@@ -3,6 +3,7 @@ import { abortable, backoffMs, pause } from "@coppice/storage/basics";
 import type { WatchBody } from "../http/api.ts";
 import { HttpClientError } from "./error.ts";
 import { readEvents } from "./event-stream.ts";
+import { type Fetch, chunksOf } from "./fetch.ts";
 import { describeForeignResponse, parseObject } from "./foreign-response.ts";
 import type { NodeChoice } from "./node-choice.ts";
 
@@ -32,14 +33,16 @@ export function watchError(code: string, detail: string): HttpClientError {
 
 /** Connects again whenever its groups change, which costs little because each watch resumes from its digest. */
 export class ChangeStream {
-  readonly nodes: NodeChoice;
+  readonly #nodes: NodeChoice;
+  readonly #fetch: Fetch;
   readonly #token: (url: string) => Promise<string>;
   readonly #subscribers = new Set<Subscriber>();
   #connection: AbortController | undefined;
   #retries = 0;
 
-  constructor(nodes: NodeChoice, token: (url: string) => Promise<string>) {
-    this.nodes = nodes;
+  constructor(nodes: NodeChoice, token: (url: string) => Promise<string>, fetch: Fetch) {
+    this.#fetch = fetch;
+    this.#nodes = nodes;
     this.#token = token;
   }
 
@@ -74,11 +77,11 @@ export class ChangeStream {
   async #connect(pauseMs: number, signal: AbortSignal): Promise<void> {
     await pause(pauseMs, signal);
     if (signal.aborted) return;
-    const url = await this.nodes.choose(signal);
+    const url = await this.#nodes.choose(signal);
     let timer: ReturnType<typeof setTimeout> | undefined;
     const lost = ({ code = "UNREACHABLE", detail = `${url} does not respond` }: WatchBody = {}): void => {
       if (signal.aborted) return;
-      if (url !== undefined) this.nodes.leave(url);
+      if (url !== undefined) this.#nodes.leave(url);
       this.restart(backoffMs(this.#retries++, 100, 5000));
       for (const subscriber of Array.from(this.#subscribers))
         subscriber.fail(watchError(code, detail), FINAL.test(code));
@@ -87,7 +90,7 @@ export class ChangeStream {
       clearTimeout(timer);
       timer = setTimeout(lost, SILENCE_MS);
     };
-    if (url === undefined) return lost({ detail: `no node is ready: ${this.nodes.reasons}` });
+    if (url === undefined) return lost({ detail: `no node is ready: ${this.#nodes.reasons}` });
     heard();
     lost(await this.#read(url, signal, heard).catch((error: unknown) => ({ detail: `${url}: ${String(error)}` })));
     clearTimeout(timer);
@@ -95,21 +98,19 @@ export class ChangeStream {
 
   /** Resolves with the problem that has ended the connection. */
   async #read(url: string, signal: AbortSignal, heard: () => void): Promise<WatchBody | undefined> {
-    const headers = new Headers({ authorization: `Bearer ${await abortable(this.#token(url), signal)}` });
+    const headers: Record<string, string> = {
+      authorization: `Bearer ${await abortable(this.#token(url), signal)}`.trim(),
+    };
     const waiting = new Set(this.#subscribers);
-    let tokens = 0;
-    for (const subscriber of waiting) {
-      for (const token of subscriber.connecting(TOKENS_MAX - tokens)) {
-        headers.append("session-token", token);
-        tokens++;
-      }
-    }
+    const tokens: string[] = [];
+    for (const subscriber of waiting) tokens.push(...subscriber.connecting(TOKENS_MAX - tokens.length));
+    if (tokens.length > 0) headers["session-token"] = tokens.join(", ");
     // Browsers make a request wait while their cache holds an unfinished response for the same URL.
     const request = { headers, signal, redirect: "error", cache: "no-store" } as const;
-    const response = await fetch(`${url}/v1/watches?changes=true${this.#query()}`, request);
+    const response = await this.#fetch.call(undefined, `${url}/v1/watches?changes=true${this.#query()}`, request);
     if (!response.ok || response.body === null)
       return { ...describeForeignResponse(url, response.status), ...parseObject(await response.text()) };
-    for await (const { event, data } of readEvents(chunksOf(response.body, heard))) {
+    for await (const { event, data } of readEvents(chunksOf(response, heard))) {
       if (signal.aborted) break;
       const body = JSON.parse(data) as WatchBody;
       const { id, code = "", detail = "" } = body;
@@ -122,14 +123,5 @@ export class ChangeStream {
       }
     }
     return undefined;
-  }
-}
-
-/** Safari cannot iterate over a stream. */
-async function* chunksOf(body: ReadableStream<Uint8Array>, heard: () => void): AsyncGenerator<Uint8Array> {
-  const reader = body.getReader();
-  for (let next = await reader.read(); !next.done; next = await reader.read()) {
-    heard();
-    yield next.value;
   }
 }

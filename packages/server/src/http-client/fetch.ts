@@ -28,10 +28,16 @@ export type Fetch = (url: string, options: FetchOptions) => Promise<FetchRespons
 /** The global `fetch`. Programs replace it, also later, and their function may expect the headers as `Headers`. */
 export const globalFetch: Fetch = (url, options) => fetch(url, { ...options, headers: new Headers(options.headers) });
 
-export async function* chunksOf({ body }: FetchResponse): AsyncGenerator<Uint8Array> {
+export async function* chunksOf({ body }: FetchResponse, heard?: () => void): AsyncGenerator<Uint8Array> {
   if (body === null) return;
-  if (!("getReader" in body)) return yield* body;
-  // Safari cannot iterate over a stream.
+  for await (const chunk of "getReader" in body ? read(body) : body) {
+    heard?.();
+    yield chunk;
+  }
+}
+
+/** Safari cannot iterate over a stream. */
+async function* read(body: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   const reader = body.getReader();
   for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
 }

@@ -5,9 +5,9 @@ import type { Problem } from "../http/server/problem.ts";
 import { withSharedTimeout } from "../shared-timeout.ts";
 import { ChangeStream } from "./change-stream.ts";
 import { HttpClientError, type WriteState } from "./error.ts";
-import { type FetchOptions, type FetchResponse, globalFetch } from "./fetch.ts";
+import { type Fetch, type FetchOptions, type FetchResponse, globalFetch } from "./fetch.ts";
 import { describeForeignResponse } from "./foreign-response.ts";
-import { LiveMap, type LiveMapEnvironment, type LiveMapOptions } from "./live-map.ts";
+import { LiveMap, type LiveMapEnvironment, type LiveMapOptions, type OnNode } from "./live-map.ts";
 import { NodeChoice, failureCode } from "./node-choice.ts";
 import { type GroupRequest, type Reply, Sender } from "./sender.ts";
 import { randomUuid } from "./random-uuid.ts";
@@ -66,6 +66,7 @@ export interface HttpReadResult {
 interface Call extends GroupRequest {
   readonly attemptMs: number;
   readonly state: WriteState;
+  readonly onNode?: OnNode | undefined;
 }
 
 interface Answer {
@@ -111,6 +112,7 @@ export class HttpClient {
   readonly #nodes: NodeChoice;
   readonly #token: HttpClientOptions["token"];
   readonly #timeoutMs: number;
+  readonly #fetch: Fetch;
   readonly #sender: Sender;
   readonly #streams: ChangeStream[] = [];
 
@@ -125,7 +127,8 @@ export class HttpClient {
       throw new TypeError("timeoutMs must be above 0, and at most a day");
     if (typeof batch !== "boolean") throw new TypeError("batch must be true or false");
     if (typeof fetch !== "function") throw new TypeError("fetch must be a function, such as nodeFetch");
-    this.#nodes = new NodeChoice(urls.map(checkUrl));
+    this.#nodes = new NodeChoice(urls.map(checkUrl), fetch);
+    this.#fetch = fetch;
     this.#token = token;
     this.#timeoutMs = timeoutMs;
     this.#sender = new Sender({ fetch, batches: batch, leave: (url) => this.#nodes.leave(url) });
@@ -141,6 +144,15 @@ export class HttpClient {
     // The error of an earlier attempt can serve as the options.
     if (!(options instanceof HttpClientError))
       warnOfNames("write", options, ["sessionToken", "idempotencyKey", "url", "signal"]);
+    return await this.#write(group, request, options);
+  }
+
+  async #write(
+    group: string,
+    request: OperationsRequest,
+    options: HttpWriteOptions,
+    onNode?: OnNode,
+  ): Promise<HttpWriteResult> {
     const { idempotencyKey = randomUuid(), url, signal } = options;
     const call: Call = {
       group: checkGroup(group),
@@ -148,6 +160,7 @@ export class HttpClient {
       write: JSON.stringify(request, refuseLossy),
       attemptMs: (request.timeoutMs ?? WAIT_MS_DEFAULT) + ANSWER_MS,
       state: { applied: url === undefined ? false : undefined, url: url && checkUrl(url), idempotencyKey },
+      onNode,
     };
     const { body, headers } = await this.#call(call, signal);
     const sessionToken = headers.get("session-token") ?? undefined;
@@ -184,8 +197,9 @@ export class HttpClient {
     const token = async (url: string): Promise<string> =>
       typeof this.#token === "string" ? this.#token : await this.#token(url);
     let stream = this.#streams.find((each) => each.hasRoom);
-    if (stream === undefined) this.#streams.push((stream = new ChangeStream(this.#nodes, token)));
-    const write: LiveMapEnvironment["write"] = (request, sessionToken) => this.write(group, request, { sessionToken });
+    if (stream === undefined) this.#streams.push((stream = new ChangeStream(this.#nodes, token, this.#fetch)));
+    const write: LiveMapEnvironment["write"] = (request, sessionToken, onNode) =>
+      this.#write(group, request, { sessionToken }, onNode);
     return new LiveMap({ stream, timeoutMs: this.#timeoutMs, write }, group, options);
   }
 
@@ -200,11 +214,12 @@ export class HttpClient {
 
   /** The answer, or the last failure; undefined when no node was tried. */
   async #repeat(call: Call, signal: AbortSignal): Promise<Answer | Failure | undefined> {
-    const { state } = call;
+    const { state, onNode } = call;
     let failure: Failure | undefined;
     for (let retries = 0; !signal.aborted; retries++) {
       const url = state.url ?? (await this.#nodes.choose(signal));
       if (url !== undefined) {
+        onNode?.(url);
         const result = await this.#attempt(url, call, signal);
         if ("body" in result) return result;
         failure = result;
@@ -218,6 +233,8 @@ export class HttpClient {
           continue;
         }
         this.#nodes.leave(url);
+        if (failure.code === "IDEMPOTENCY_KEY_IN_USE") onNode?.(undefined);
+        else if (onNode !== undefined) void this.#nodes.choose(signal).then((next) => next && onNode(next));
       }
       await withTimeout(
         Math.max(failure?.pauseMs ?? 0, backoffMs(retries, PAUSE_MS_FIRST, PAUSE_MS_MAX)),

@@ -4,7 +4,7 @@ import { createMemoryNetwork } from "@coppice/replication";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { READ_TOKEN, type Served, TOKEN, serve } from "../http/gateway.test-support.ts";
 import type { Operation } from "../http/groups/operations.ts";
-import { type HttpClient, type LiveMap, createHttpClient } from "./index.ts";
+import { type HttpClient, type LiveMap, createHttpClient, nodeFetch } from "./index.ts";
 
 function clientOf(nodes: readonly Served[], token = TOKEN): HttpClient {
   return createHttpClient({ urls: nodes.map(({ gateway }) => gateway.url), token });
@@ -96,35 +96,53 @@ function intercept(fn: (send: () => Promise<Response>, url: string, init?: Reque
   onTestFinished(() => spy.mockRestore());
 }
 
-test("writes that wait for a dead node, or that only it has, hold up no other key", async () => {
-  const [a, b] = [await serve(), await serve()];
-  const map = await open(clientOf([a, b]));
-  await map.set("lost", 1);
-  let release = (): void => {};
-  const released = new Promise<void>((resolve) => (release = resolve));
-  let held = 0;
-  intercept(async (send, url, init) => {
-    if (init?.method !== "POST" || !url.startsWith(a.gateway.url)) return await send();
-    held++;
-    await released;
-    return Response.json({ code: "FORBIDDEN", detail: "" }, { status: 403 });
+test.for(["map", "key"] as const)(
+  "a write that waits for a dead node holds up only its key, by %s",
+  { tags: "deep" },
+  async (order) => {
+    const [a, b] = [await serve(), await serve()];
+    const map = clientOf([a, b]).liveMap("m", { order });
+    onTestFinished(() => map.close());
+    await map.set("lost", 1);
+    let isBack = false;
+    intercept(async (send, url, init) => {
+      const needsFirst = url.startsWith(a.gateway.url) || new Headers(init?.headers).has("session-token");
+      if (!needsFirst) return await send();
+      if (isBack) return Response.json({ code: "FORBIDDEN", detail: "" }, { status: 403 });
+      throw new TypeError("fetch failed", { cause: { code: "ECONNRESET" } });
+    });
+    const first = Promise.allSettled(Array.from({ length: 40 }, (_, index) => map.set(`k${index}`, 1)));
+    const second = Promise.allSettled([map.set("k0", 2), map.set("lost", 2)]);
+    await map.set("other", 1);
+    const stored = await b.node.open("m", lwwMap());
+    expect([stored.value()["other"], stored.value()["k0"]]).toEqual([1, undefined]);
+    isBack = true;
+    await Promise.all([first, second]);
+    expect(stored.value()).toMatchObject({ k0: 2, k39: 1 });
+  },
+);
+
+test.for([
+  [{}, "a1 a1 a2 b1"],
+  [{ order: "key" }, "a1 b1 a1 a2"],
+] as const)("with the options %o, a retry leads to the order %s", async ([options, expected]) => {
+  const map = clientOf([await serve()]).liveMap("m", options);
+  onTestFinished(() => map.close());
+  const sent: string[] = [];
+  intercept(async (send, _url, init) => {
+    const isFirst =
+      init?.method === "POST" && sent.push(JSON.parse(init.body as string).operations[0].args.join("")) === 1;
+    return isFirst ? new Response("", { status: 502 }) : await send();
   });
-  const first = Promise.allSettled(Array.from({ length: 40 }, (_, index) => map.set(`k${index}`, 1)));
-  const second = map.set("k0", 2);
-  await expect.poll(() => held).toBeGreaterThan(0);
-  await a.gateway.close();
-  await map.set("other", 1);
-  const stored = await b.node.open("m", lwwMap());
-  expect([stored.value()["other"], stored.value()["k0"]]).toEqual([1, undefined]);
-  expect(held).toBeLessThanOrEqual(16);
-  release();
-  await Promise.all([first, second]);
-  expect(stored.value()).toMatchObject({ k0: 2, k39: 1 });
+  await Promise.all([map.set("a", 1), map.set("a", 2), map.set("b", 1)]);
+  expect(sent.join(" ")).toBe(expected);
 });
 
 test("a burst keeps the order of each key, and gives way to later writes of others", async () => {
   const served = await serve();
-  const map = await open(clientOf([served]));
+  const client = createHttpClient({ urls: [served.gateway.url], token: TOKEN, batch: true, fetch: nodeFetch });
+  const map = client.liveMap("m", { order: "key" });
+  onTestFinished(() => map.close());
   const keys = Array.from({ length: 40 }, (_, index) => `k${index}`);
   await Promise.all(keys.flatMap((key) => [map.set(key, 1), map.delete(key), map.set(key, { z: 1, a: 2 })]));
   const replica = await served.node.open("m", lwwMap());

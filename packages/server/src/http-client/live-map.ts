@@ -4,9 +4,14 @@ import { abortable, checkNames, withTimeout } from "@coppice/storage/basics";
 import type { OperationsRequest, PathChange, WatchBody } from "../http/api.ts";
 import { type ChangeStream, type Subscriber, watchError } from "./change-stream.ts";
 import type { HttpClientError } from "./error.ts";
+import { WriteLine } from "./write-line.ts";
 
 /** How long an acknowledged write waits to appear in the watch, before the map asks for it. */
 const CONFIRM_MS = 500;
+/** How long other keys wait for a write that depends on a former node. After an orderly stop, it ends within that time. */
+const PASS_MS = 500;
+/** More would open a connection each, or time out in a browser's queue. */
+const CONCURRENT_WRITES = 16;
 /** How many keys keep the session token of their last write. */
 const TOKENS_MAX = 10_000;
 
@@ -16,12 +21,24 @@ export interface LiveMapOptions {
   readonly type?: string;
   /** Whether a write recreates a deleted group. Default false. */
   readonly recreate?: boolean;
+  /**
+   * Which writes wait for each other. With `map`, all do, except that a write that waits for a dead node holds up only its own
+   * key. With `key`, different keys are always sent concurrently. Default `map`.
+   */
+  readonly order?: "map" | "key";
 }
+
+/** Gets the node of each attempt, and the client's next node after a failure. Undefined stands for another server of a fleet. */
+export type OnNode = (url: string | undefined) => void;
 
 export interface LiveMapEnvironment {
   readonly stream: ChangeStream;
   readonly timeoutMs: number;
-  write(request: OperationsRequest, sessionToken?: string): Promise<{ readonly sessionToken: string | undefined }>;
+  write(
+    request: OperationsRequest,
+    sessionToken: string | undefined,
+    onNode: OnNode,
+  ): Promise<{ readonly sessionToken: string | undefined }>;
 }
 
 interface OwnWrite {
@@ -55,17 +72,19 @@ export class LiveMap<Value = unknown> {
   /** Whether the current connection has sent `ready`. */
   #isReady = false;
   #type: string | undefined;
-  /** The end of the last write of each key, until then. */
-  readonly #writing = new Map<string, Promise<unknown>>();
+  readonly #line: WriteLine;
   /** By key, the oldest first. One token for the map would make every key wait for a write that only a dead node has. */
-  readonly #tokens = new Map<string, string | undefined>();
+  readonly #tokens = new Map<string, Readonly<Record<"sessionToken" | "url", string | undefined>>>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** Use `HttpClient.liveMap`. */
   constructor(environment: LiveMapEnvironment, group: string, options: LiveMapOptions) {
-    checkNames("liveMap", options, ["type", "recreate"]);
+    checkNames("liveMap", options, ["type", "recreate", "order"]);
+    const { order = "map", ...sent } = options;
+    if (order !== "map" && order !== "key") throw new TypeError('order must be "map" or "key"');
+    this.#line = new WriteLine(order === "map" ? 1 : CONCURRENT_WRITES);
     this.#environment = environment;
-    this.#options = options;
+    this.#options = sent;
     this.#subscriber = {
       group,
       digest: "",
@@ -118,8 +137,8 @@ export class LiveMap<Value = unknown> {
   }
 
   /**
-   * Sets a key. The map shows the value at once, and withdraws it if the write fails. The writes of one key are sent in
-   * order, and do not wait for those of other keys. They settle as `HttpClient.write` does.
+   * Sets a key. The map shows the value at once, and withdraws it if the write fails. Writes are sent in the order that
+   * {@link LiveMapOptions.order} sets, and settle as `HttpClient.write` does.
    */
   async set(key: string, value: Value): Promise<void> {
     if (value === undefined) throw new TypeError("the value is undefined; to remove a key, call delete");
@@ -148,24 +167,27 @@ export class LiveMap<Value = unknown> {
     this.#checkOpen();
     const [key, json] = args;
     const write: OwnWrite = { key, value: valueFromJson(json) };
-    const send = (): Promise<void> => this.#send(write, [{ op, args }]);
-    const sent = Promise.resolve(this.#writing.get(key)).then(() => this.#environment.stream.nodes.window.run(send));
-    const end = (): boolean => this.#writing.get(key) === ended && this.#writing.delete(key);
-    const ended: Promise<unknown> = sent.then(end, end);
-    this.#writing.set(key, ended);
+    const sent = this.#line.run(key, (stepAside) => this.#send(write, [{ op, args }], stepAside));
     this.#own.set(key, write);
     this.#changed([key]);
     await sent;
   }
 
-  async #send(write: OwnWrite, operations: OperationsRequest["operations"]): Promise<void> {
+  async #send(write: OwnWrite, operations: OperationsRequest["operations"], stepAside: () => void): Promise<void> {
     const request = { ...this.#options, type: this.#options.type ?? this.#type ?? "lwwmap", operations };
     write.isSeen = false;
+    const tokens = this.#tokens;
+    const former = tokens.get(write.key);
+    let url = former?.url;
+    let timer: ReturnType<typeof setTimeout> | undefined;
     try {
-      const tokens = this.#tokens;
-      const { sessionToken } = await this.#environment.write(request, tokens.get(write.key));
+      const { sessionToken } = await this.#environment.write(request, former?.sessionToken, (next) => {
+        if (next !== (url ?? next)) timer ??= setTimeout(stepAside, PASS_MS);
+        url = next;
+      });
       tokens.delete(write.key);
-      if (tokens.set(write.key, sessionToken).size > TOKENS_MAX) tokens.delete(tokens.keys().next().value as string);
+      if (tokens.set(write.key, { sessionToken, url }).size > TOKENS_MAX)
+        tokens.delete(tokens.keys().next().value as string);
       write.isStored = true;
       if (write.isSeen || this.#shows(write)) this.#drop(write);
       else this.#confirmLater();
@@ -173,6 +195,8 @@ export class LiveMap<Value = unknown> {
       this.#forgetLost(error as HttpClientError);
       this.#drop(write);
       throw error;
+    } finally {
+      clearTimeout(timer);
     }
   }
 
@@ -209,7 +233,7 @@ export class LiveMap<Value = unknown> {
     const tokens = new Set<string>();
     this.#isReady = false;
     for (const write of this.#stored()) {
-      const token = this.#tokens.get(write.key);
+      const token = this.#tokens.get(write.key)?.sessionToken;
       if (token !== undefined && tokens.size < room) tokens.add(token);
       write.isAwaited = token === undefined || tokens.has(token);
     }

@@ -1,6 +1,6 @@
 // Chooses the node that gets new requests.
 import { abortable, pause, withTimeout } from "@coppice/storage/basics";
-import { RequestWindow } from "./request-window.ts";
+import type { Fetch } from "./fetch.ts";
 
 /** After this time the next node is asked too. The earlier answer still counts, because the line may be slow. */
 const HEAD_START_MS = 1000;
@@ -8,8 +8,7 @@ const PROBE_MS = 30_000;
 
 /** Stays with one node while it answers, so that a program reads its own writes; then takes the next that is ready. */
 export class NodeChoice {
-  /** Limits the concurrent writes of live maps to the chosen node. */
-  readonly window: RequestWindow = new RequestWindow();
+  readonly #fetch: Fetch;
   readonly #urls: readonly string[];
   #next = 0;
   #current: string | undefined;
@@ -18,7 +17,8 @@ export class NodeChoice {
   /** Why each node was passed over since the last choice. */
   readonly #reasons = new Map<string, string>();
 
-  constructor(urls: readonly string[]) {
+  constructor(urls: readonly string[], fetch: Fetch) {
+    this.#fetch = fetch;
     this.#urls = urls;
   }
 
@@ -47,7 +47,7 @@ export class NodeChoice {
     const probe = async (index: number): Promise<void> => {
       const url = urls[index] as string;
       this.#next = (index + 1) % urls.length;
-      const reason = await withTimeout(PROBE_MS, late, [signal], (limit) => whyNot(url, limit));
+      const reason = await withTimeout(PROBE_MS, late, [signal], (limit) => whyNot(this.#fetch, url, limit));
       if (signal.aborted) return;
       if (reason !== undefined) {
         this.#reasons.set(url, reason);
@@ -55,7 +55,6 @@ export class NodeChoice {
       }
       [this.#current, this.#next] = [url, (index + 1) % urls.length];
       this.#reasons.clear();
-      this.window.moveTo(url);
       search.abort();
     };
     while (!signal.aborted && failed.size < urls.length && this.#callers > 0)
@@ -67,10 +66,10 @@ export class NodeChoice {
 const late = (): Error => new Error("timed out");
 
 /** Asks without a token: the versions that refuse that are the ones that ignore idempotency keys. */
-async function whyNot(url: string, signal: AbortSignal): Promise<string | undefined> {
+async function whyNot(fetch: Fetch, url: string, signal: AbortSignal): Promise<string | undefined> {
   try {
     const response = await fetch(`${url}/v1/ready`, { redirect: "error", signal });
-    await response.arrayBuffer();
+    await response.text();
     if (response.status === 401) return "runs a version without idempotency keys";
     return response.ok ? undefined : `answers ${response.status}`;
   } catch (error) {
