@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { hash } from "node:crypto";
-import { cp, rm } from "node:fs/promises";
+import { cp, rm, symlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -164,6 +164,19 @@ async function bundled(): Promise<string> {
   return dirname(await bundler.bundleCommand(fileURLToPath(root)));
 }
 
+/** Beside a release, this build loads the dependencies of that project too, since loading them is half of a start. */
+async function buildsOf(project: string | undefined, directory: string): Promise<Coppice[]> {
+  const bundle = await bundled();
+  if (project === undefined) return [await coppice("Coppice", bundle)];
+  const [copy, modules] = [resolve(directory, "package"), resolve(project, "node_modules")];
+  await cp(dirname(bundle), copy, { recursive: true });
+  await symlink(modules, resolve(directory, "node_modules"));
+  return [
+    await coppice("Coppice", resolve(copy, "bundle")),
+    await coppice("release", resolve(modules, "coppice/bundle")),
+  ];
+}
+
 const { values: options, positionals } = parseArgs({
   options: { release: { type: "string" } },
   allowPositionals: true,
@@ -184,10 +197,8 @@ const sections = Object.entries(SECTIONS).filter(([name]) => isChosen(name));
 const others = sections.length > 0 ? [etcd(), nats()] : [];
 installPeers();
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
-const builds = [await coppice("Coppice", await bundled())];
-if (options.release !== undefined)
-  builds.push(await coppice("release", resolve(options.release, "node_modules/coppice/bundle")));
 await inDirectory(async (directory) => {
+  const builds = await buildsOf(options.release, directory);
   const systems = [...builds, ...others];
   const entrants: Entrant[] = [];
   if (sections.length > 0) for (const system of systems) entrants.push(await enter(system, directory));
