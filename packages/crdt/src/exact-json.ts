@@ -3,8 +3,11 @@
  * a number is refused, with the ways to send it.
  */
 
-/** Only texts with one of these can hold a number that is rounded: 16 digits in a row, or an exponent of three digits. */
-const MAY_BE_ROUNDED = /[\d.]{16}|\d[eE][+-]?\d{3}/;
+/**
+ * Only texts with one of these can hold a number that is rounded: 16 digits in a row, or an exponent of three digits. It must stand where
+ * a value can begin, because many a UUID has such an exponent.
+ */
+const MAY_BE_ROUNDED = /(?:^|[[,:])\s*-?(?:[\d.]{16}|[\d.]+[eE][+-]?\d{3})/;
 const NUMBER = /-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
 /** What `toPrecision` takes. */
 const DIGITS_MAX = 100;

@@ -53,8 +53,8 @@ interface Batch {
   length: number;
 }
 
-/** Small enough that the node works on one batch while the client fills the next. */
-const REQUESTS_MAX = 32;
+/** Larger batches share more commits and messages, but occupy the node for longer at a time. */
+const REQUESTS_MAX = 128;
 /** In characters of up to three bytes, so that a batch stays below the default limit of a node and of nginx. */
 const LENGTH_MAX = 256 * 1024;
 /** From an earlier version, or from a proxy that passes only certain paths. */

@@ -4,8 +4,11 @@ import type { FastifySchemaCompiler, FastifyServerOptions } from "fastify";
 import { ServerError } from "../../error.ts";
 import { describeSchemaErrors } from "./schema-errors.ts";
 
-/** Without coercion and defaults: a number sent as a text, or a misspelt field, is a mistake to report and not to correct. */
-const OPTIONS = { meta: false, validateSchema: false } as const;
+/**
+ * Without coercion and defaults: a number sent as a text, or a misspelt field, is a mistake to report and not to correct. Optimizing only
+ * shortens the generated code, and the first request would wait for it.
+ */
+const OPTIONS = { meta: false, validateSchema: false, code: { optimize: false } } as const;
 
 /** A check that a route makes itself. It throws `INVALID_REQUEST`, and calls the value by `name`. */
 export function schemaCheck<Checked>(schema: object, name: string): (data: unknown) => Checked {
