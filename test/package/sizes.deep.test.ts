@@ -34,6 +34,11 @@ const OUR_LIBP2P = /\/\.pnpm\/@?libp2p/;
 
 /** Each page, and the modules that it must not contain. */
 const PAGES: { name: string; program: string; without: RegExp; isLending?: boolean }[] = [
+  {
+    name: "HTTP client with its live map",
+    program: use("createHttpClient", "coppice/http-client"),
+    without: MEMBER_MODULES,
+  },
   { name: "client: one map", program: MAP, without: MEMBER_MODULES },
   {
     name: "client: connectPage with one map",
@@ -109,11 +114,4 @@ test("a page keeps the modules that are imported only for their effects", async 
   const { modules } = await bundlePage(PAIRING, project);
   for (const name of ["storage/dist/dispose-symbols.js", "replication/dist/libp2p/globals.js"])
     expect(modules).toContainEqual(expect.stringContaining(`node_modules/coppice/packages/${name}`));
-});
-
-test("the HTTP client with its live map takes at most 8 kB", async ({ annotate }) => {
-  const { chunks } = await bundlePage(use("createHttpClient", "coppice/http-client"), project);
-  const bytes = gzipSync(chunks.join(""), { level: 9 }).length;
-  await annotate(`${bytes} bytes`);
-  expect(bytes).toBeLessThanOrEqual(8000);
 });
