@@ -338,6 +338,22 @@ test("a row counts for its author after others have updated it, until they repla
   await own.mutate((rows) => rows.set("other", { text: text("abc"), isDone: true }), STORED);
 });
 
+test(
+  "in a group of megabytes, a write finds the room that was made right after a refusal",
+  { tags: "deep" },
+  async () => {
+    const { node, post } = await start({ bytesMax: 6000 });
+    const team = await node.open(["m", "team"], lwwMap());
+    for (const key of "abcdefgh") await team.mutate((map) => map.set(key, key.repeat(900_000)));
+    expect([
+      await post("bob", "team", "set", ["1", text("b")]),
+      await post("bob", "team", "set", ["2", text("b")]),
+    ]).toEqual([200, 422]);
+    await team.mutate((map) => map.delete("1"));
+    expect(await post("bob", "team", "set", ["2", text("b")])).toBe(200);
+  },
+);
+
 test("replacing or deleting the data of others gives no room", async () => {
   const { post } = await start({ bytesMax: 6000 });
   for (const key of "123") await post("ann", "team", "set", [key, text("a")]);

@@ -16,6 +16,8 @@ const REST_MS_PER_GROUP = 1 / 4;
 const REST_MS_PER_BYTE = 1 / 10_000;
 /** A shorter rest is skipped, so that an ordinary account is reviewed before every refusal. */
 const FREE_REST_MS = 250;
+/** A write waits for so much of a rest, because it could otherwise be refused for data that is gone. */
+const AWAITED_REST_MS = 2000;
 const REST_MS_MAX = 60_000;
 
 export interface UsageReviewsEnvironment {
@@ -98,7 +100,10 @@ export class UsageReviews {
   async #run(account: Account, review: Review): Promise<void> {
     const { ledger } = this.#environment;
     await ledger.refresh(account);
-    if (performance.now() - review.endedAt < Math.min(review.restMs - FREE_REST_MS, REST_MS_MAX)) return;
+    const leftMs = review.endedAt + Math.min(review.restMs - FREE_REST_MS, REST_MS_MAX) - performance.now();
+    if (leftMs > AWAITED_REST_MS) return;
+    if (leftMs > 0) await new Promise<void>((resolve) => void this.#driver.startTimer(leftMs, resolve));
+    this.#driver.checkOpen();
     // The largest shares can make the most room.
     const shares = [...account.shares].filter(([key]) => !key.startsWith(" ")).sort(([, a], [, b]) => b - a);
     for (const key of review.measured.keys()) if (!account.shares.has(key)) review.measured.delete(key);
