@@ -82,6 +82,8 @@ describe.each(Object.entries(SCHEMAS))("a coercion %s", (name, schemaOf) => {
     expect([new Date("2026-03-04"), new Date(2026, 2, 4)]).toContainEqual(day);
     expect(await cell("date", "04.03.2026", { ...changing("04.03.", "03/04/"), dateOrder: "dmy" })).toEqual(day);
     expect(await cell("date", "04.03.2026", changing("04.03.", "4/3/"))).toContain("option dateOrder");
+    for (const text of ["01/02", "01022026"])
+      expect(await cell("date", text, changing(text, "01/02/2026"))).toContain("option dateOrder");
   });
 
   it("needs the order of day and month", async () => {

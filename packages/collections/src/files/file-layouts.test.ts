@@ -47,6 +47,8 @@ describe("an array within an object", () => {
     const row = () => ({ id: "x", v: ++calls });
     expect(await read("a.json", `{"data": ${ITEMS}, "id": "x", "v": 1}`)).toEqual([{ id: "x", v: 1 }]);
     expect(await read("a.json", `{"data": ${ITEMS}}`, { row })).toEqual([{ id: "x", v: 1 }]);
+    const order = `{"isCancelled": true, "lines": ${ITEMS}}`;
+    expect(await read("a.json", order, { row: (line) => (line["isCancelled"] ? undefined : line) })).toEqual([]);
   });
 
   it.each<[string, RegExp, Options?]>([
@@ -55,6 +57,8 @@ describe("an array within an object", () => {
     [`{"data": ${ITEMS}`, /truncated/],
     [`{"data": ${ITEMS}} {}`, /more text/, { arrayAt: "data" }],
     [ITEMS, /omit the option/, { arrayAt: "data" }],
+    [`{"errors": ${ITEMS}}`, /arrayAt/, { replace: true }],
+    [`{"data": null, "problems": ${ITEMS}}`, /arrayAt/, { replace: true }],
     ['{"errors": []}', /\.id/, { replace: true }],
     ['{\n"data": [\n{"id": "a", "v": "x"}]}', /3.*item 1/],
   ])("is refused: %s", async (text, reason, options) => {

@@ -211,7 +211,7 @@ class Import {
   /** See `RowChanges`. */
   readonly #sources = new Map<string, string>();
   /** The only object of a JSON file, if it has proved to be a row. `row` is not called again for it. */
-  #sole: FileLine | undefined;
+  #sole: FileLine | [] | undefined;
   #written = 0;
   #bad = 0;
   #skipped = 0;
@@ -423,7 +423,7 @@ class Import {
     if (format === "jsonl") return yield* readJsonl(text, row !== undefined);
     if (format === "json") {
       const [{ keyFields }, file] = [this.#definition, this.#file.name];
-      const isRow = (line: FileLine): boolean => this.#isSoleRow(line, values);
+      const isRow = (line: FileLine, mayBeSkipped: boolean): boolean => this.#isSoleRow(line, values, mayBeSkipped);
       return yield* readJsonFile(text, { file, isMapped: row !== undefined, arrayAt, keyFields, isRow });
     }
     const onHeader = (mark: string, skipped: number): void => {
@@ -443,11 +443,12 @@ class Import {
   }
 
   /** Whether the option `row` or the schema makes a row of an object that looks like a wrapper. */
-  #isSoleRow(found: FileLine, values: CellValues): boolean {
+  #isSoleRow(found: FileLine, values: CellValues, mayBeSkipped: boolean): boolean {
     try {
       const [line] = [this.#mapped(found, false)].flat();
-      this.#skipped = 0;
-      if (line === undefined || !isRead(line)) return false;
+      if (line === undefined && mayBeSkipped) this.#sole = [];
+      else this.#skipped = 0;
+      if (line === undefined || !isRead(line)) return this.#sole !== undefined;
       values.learn([line]);
       // That is what `String(line.id)` makes of a wrapper.
       if (!rowKeyText(this.#definition, values.read(line).output).includes("undefined")) this.#sole = line;

@@ -32,7 +32,10 @@ export class JsonWrapper {
   get evident(): string | undefined {
     const [{ candidates }, data] = [this, this.arrays.get("data")];
     if (data === "{" || (data === "]" && candidates.length === 0)) return "data";
-    return data === undefined && candidates.length === 1 ? candidates[0] : undefined;
+    const [only = ""] = candidates;
+    // The response of a failed request has an array of objects too.
+    const isBesideRows = /(?:^|\.)errors?(?:$|\.)/i.test(only) || (this.names.has("data") && !only.startsWith("data."));
+    return candidates.length === 1 && !isBesideRows ? only : undefined;
   }
 
   /** Returns the text of the wanted array, and all line ends, so that rows keep their line numbers. */

@@ -14,7 +14,7 @@ export interface JsonOptions {
   readonly arrayAt: string | undefined;
   readonly keyFields: readonly string[];
   /** Whether the only object of the file makes a row, although it lacks a key field. */
-  isRow(line: FileLine): boolean;
+  isRow(line: FileLine, mayBeSkipped: boolean): boolean;
 }
 
 /** The rows of a text that comes in parts, in batches. Throws `INVALID_FILE`. */
@@ -55,7 +55,9 @@ function wrappedPath(object: JsonWrapper, text: string, options: JsonOptions): s
   if (path === undefined || options.keyFields.every((field) => object.names.has(field))) return undefined;
   if (sizeTrouble(text) !== undefined) return path;
   const line = text.slice(0, text.indexOf("{")).split(/\r\n?|\n/).length;
-  return options.isRow({ line, ...readJsonRow(text, options.isMapped) }) ? undefined : path;
+  // Such as one order with its lines.
+  const mayBeSkipped = !object.names.has("data") && object.names.size > 1;
+  return options.isRow({ line, ...readJsonRow(text, options.isMapped) }, mayBeSkipped) ? undefined : path;
 }
 
 async function* inParts(texts: AsyncIterable<string>): AsyncGenerator<string, undefined> {

@@ -26,6 +26,13 @@ function figuresIn(cell: string, column: string): Figure[] {
   });
 }
 
+/** The form of a date without its year or its marks. A `row` that only completes it has not chosen its order. */
+function orderOfPartialDate(text: string): string | undefined {
+  const parts =
+    /^\D*(\d\d?)(?:[-/ ]|\.(?=\d+\.))(\d\d?)(?!\d)/.exec(text) ?? /^\D*(\d\d)(\d\d)(?:19|20)?\d\d(?!\d)/.exec(text);
+  return parts?.slice(1).map(Number).join("/");
+}
+
 function textsIn(value: unknown): string[] {
   if (typeof value === "string") return [value];
   return Array.isArray(value) || isRecord(value) ? Object.values(value).flatMap(textsIn) : [];
@@ -76,6 +83,7 @@ export class RowChanges {
     const [figure] = figuresIn(text, field);
     if (figure === undefined) return undefined;
     let sources = [...(this.#figures.get(figure.digits)?.values() ?? [])];
+    if (sources.length === 0 && this.#texts.some((cell) => orderOfPartialDate(cell) === figure.form)) return undefined;
     if (sources.length === 1) this.#columns.set(field, (sources[0] as Figure).column);
     // Another cell may have the same digits by chance. The strongest evidence comes first.
     const signs: ((source: Figure) => boolean)[] = [
