@@ -234,7 +234,7 @@ export class HttpClient {
         }
         this.#nodes.leave(url);
         if (failure.code === "IDEMPOTENCY_KEY_IN_USE") onNode?.(undefined);
-        else if (onNode !== undefined) void this.#nodes.choose(signal).then((next) => next && onNode(next));
+        else if (onNode !== undefined) void this.#nodes.choose(signal).then((chosen) => chosen && onNode(chosen));
       }
       await withTimeout(
         Math.max(failure?.pauseMs ?? 0, backoffMs(retries, PAUSE_MS_FIRST, PAUSE_MS_MAX)),
