@@ -354,6 +354,15 @@ test(
   },
 );
 
+test("a small update of another's large row costs little", async () => {
+  const { node, link, usage } = await start({ bytesMax: 50_000 });
+  const [theirs, own] = [await node.open(["jobs"], rowMap()), await (await link()).open(["jobs"], rowMap())];
+  for (const key of "abcd") await theirs.mutate((rows) => rows.set(key, { text: text(key) }));
+  await expect.poll(() => own.digest(), SOON).toBe(theirs.digest());
+  for (const key of "abcd") await own.mutate((rows) => rows.set(key, { text: text(key), isDone: true }), STORED);
+  expect(await usage()).toSatisfy(({ bytes }) => bytes < 1000);
+});
+
 test("replacing or deleting the data of others gives no room", async () => {
   const { post } = await start({ bytesMax: 6000 });
   for (const key of "123") await post("ann", "team", "set", [key, text("a")]);

@@ -113,8 +113,11 @@ export class Accounts implements Budgets {
     return budget?.bytesMax ?? this.#driver.options.limits.userBytesMax;
   }
 
-  #isHalfFull(user: User, account: Account, bytes: number): boolean {
-    return 2 * (account.bytes + bytes) > this.#bytesMax(user) || 2 * account.groups >= groupsMax(user);
+  /** Whether a write is charged by what it adds, which takes time to find out, and not by its size. */
+  #isMeasured(user: User, account: Account, key: string, bytes: number): boolean {
+    // An update of a row copies its other fields. A review cannot take that back, since a writer could pass new data off as a copy.
+    const part = this.#driver.core.groups.get(key)?.typeName === "rowmap" ? 1 / 32 : 1 / 2;
+    return account.bytes + bytes > part * this.#bytesMax(user) || 2 * account.groups >= groupsMax(user);
   }
 
   #fits(memoryBytes: number): boolean {
@@ -130,7 +133,7 @@ export class Accounts implements Budgets {
     const account = this.ledger.of(user.id);
     return (
       isAutomerge(this.#driver.core.groups.get(key)?.typeName) ||
-      this.#isHalfFull(user, account, bytes) ||
+      this.#isMeasured(user, account, key, bytes) ||
       !this.#isHarmless(bytes)
     );
   }
@@ -151,7 +154,7 @@ export class Accounts implements Budgets {
       if (rebaserOf(type)?.onlyDeletes?.(delta) === true) return undefined;
       // Measuring would take the memory.
       if (isFull) return onlyRemoves(engine.state, delta, event) ? undefined : NO_MEMORY;
-      if (this.#isHalfFull(user, this.ledger.of(user.id), total + delta.length))
+      if (this.#isMeasured(user, this.ledger.of(user.id), key, total + delta.length))
         measure ??= growthOf(engine, this.ledger.of(user.id).authorshipOf(key));
       const added = measure?.(event) ?? delta.length;
       total += added;
@@ -351,7 +354,7 @@ export class Accounts implements Budgets {
     const account = this.ledger.of(user.id);
     const authorship = account.authorshipOf(engine.key);
     let added = bytes;
-    if (events !== undefined && this.#isHalfFull(user, account, bytes)) {
+    if (events !== undefined && this.#isMeasured(user, account, engine.key, bytes)) {
       const measure = growthOf(engine, authorship);
       added = 0;
       for (const event of events()) if (!engine.vector.covers(event.actor, event.seq)) added += measure(event);
