@@ -16,7 +16,7 @@ import type { PeerId } from "../transport.ts";
 import type { Limits } from "../core/limits.ts";
 import type { Driver } from "../node/driver.ts";
 import type { FeedStatus } from "../node/feed.ts";
-import { known } from "../node/groups.ts";
+import { known, tryToLoad } from "../node/groups.ts";
 import { type CompareOptions, type ComparedContents, compareContents } from "./compare-contents.ts";
 import { type DrainOptions, type DrainResult, drain } from "./drain.ts";
 import type { AbsentGroups } from "./absent-groups.ts";
@@ -248,5 +248,12 @@ export class NodeInternals {
   /** Writes a warning to the node's log. */
   warn(event: string, message: string): void {
     this.#driver.options.logger.warn({ event }, message);
+  }
+
+  /** Loads a group if a crash has left its status behind its journal. Returns undefined if the status is current. */
+  replay(key: string, signal: AbortSignal): Promise<void> | undefined {
+    const { groups } = this.#driver.core;
+    const group = groups.view(key)?.hasJournalTail === true ? groups.get(key) : undefined;
+    return group && tryToLoad(this.#driver, group, signal);
   }
 }

@@ -35,7 +35,7 @@ test("a member that closes before its replays loses nothing, and a peer gets eve
   const disk = await crashedDisk(grove);
   await grove.start("a", [], { storage: disk.backend(), replaysAfter: new Promise(() => {}) });
   await grove.stop("a");
-  await grove.start("a", [], { storage: disk.backend(), limits: { loadsMax: 4 } });
+  await grove.start("a", [], { storage: disk.backend(), replaysAfter: Promise.resolve() });
   const peer = await grove.start("b", ["a"]);
   await peer.caughtUp();
   expect([...peer.groups()].filter(({ events }) => events === 1)).toHaveLength(GROUPS);

@@ -1,6 +1,13 @@
 import { CompiledRules, type GroupListOptions, type GroupStatus } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
-import { decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId, parseGroupId } from "@coppice/storage";
+import {
+  type GroupId,
+  decodeGroupKey,
+  encodeGroupId,
+  encodeGroupPrefix,
+  formatGroupId,
+  parseGroupId,
+} from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
 import { type Grant, accessUnavailable } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
@@ -114,8 +121,10 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
         response: { 200: group },
       },
     },
-    async ({ params, query, headers, grant }): Promise<GroupBody> =>
-      groupBody(await new Consistency(context, headers, query).find(params.id, grant)),
+    async ({ params, query, headers, grant }): Promise<GroupBody> => {
+      await replay(context, [parseGroupId(params.id)], grant);
+      return groupBody(await new Consistency(context, headers, query).find(params.id, grant));
+    },
   );
   deletionRoute(app, context);
   valueRoute(app, context);
@@ -140,6 +149,7 @@ function deletionRoute(app: FastifyInstance, context: RouteContext): void {
       const consistency = new Consistency(context, headers);
       await consistency.reach(id, grant);
       await consistency.confirmAbsence(id, grant);
+      if ((headers["if-match"] ?? headers["if-none-match"]) !== undefined) await replay(context, [id], grant);
       const checked = context.userWrites.isChecked(grant.user, id) ? "deletion" : undefined;
       await conditionally(context, id, headers, () => deleteGroup(context, params.id, headers, grant), checked);
       consistency.answer(reply, () => internals.epochToken(id));
@@ -236,7 +246,17 @@ export async function readValue(
   return await withReplica(context, status, (replica) => exchange.whenRoom(() => read(replica)));
 }
 
-async function listGroups({ node, fleet }: RouteContext, query: ListQuery, grant: Grant): Promise<GroupPageBody> {
+/** After a crash, the digest and the counts of a group are final only once its journal has been replayed. */
+async function replay(context: RouteContext, ids: readonly GroupId[], grant: Grant): Promise<void> {
+  const internals = new NodeInternals(context.node);
+  await withDeadline(context, context.waitMsMax, (signal) =>
+    Promise.all(ids.flatMap((id) => internals.replay(encodeGroupId(id), signal) ?? [])),
+  );
+  grant.checkValid();
+}
+
+async function listGroups(context: RouteContext, query: ListQuery, grant: Grant): Promise<GroupPageBody> {
+  const { node, fleet } = context;
   const limit = query.limit === undefined ? PAGE_DEFAULT : Number(query.limit);
   if (limit < 1 || limit > PAGE_MAX) {
     throw new ServerError("INVALID_REQUEST", `limit must be from 1 to ${PAGE_MAX}, not ${limit}`);
@@ -258,7 +278,12 @@ async function listGroups({ node, fleet }: RouteContext, query: ListQuery, grant
   }
   const page: GroupStatus[] = [];
   for (const status of node.groups(options)) if (page.push(status) > limit) break;
-  const bodies = page.slice(0, limit).map(groupBody);
+  await replay(
+    context,
+    page.map(({ id }) => id),
+    grant,
+  );
+  const bodies = page.slice(0, limit).map((status) => groupBody(node.group(status.id) ?? status));
   return { groups: bodies, next: page.length > limit ? (bodies.at(-1)?.id ?? null) : null };
 }
 
