@@ -17,7 +17,7 @@ import type { Metrics } from "../server/metrics.ts";
 import { type Problem, toProblem } from "../server/problem.ts";
 import type { Readiness } from "../server/readiness.ts";
 import type { OnEnd } from "../server/users.ts";
-import type { ResultLines } from "./result-lines.ts";
+import type { ResultLines, Stage } from "./result-lines.ts";
 
 export interface BatchContext extends RouteContext {
   readonly guard: BatchGuard;
@@ -51,6 +51,7 @@ export class BatchedRequest implements Exchange {
   readonly #budget: Exchange["meter"];
   #headers: Record<string, string> = {};
   #heldBytes = 0;
+  #stage: Stage = "unsent";
   #method: "GET" | "POST" = "GET";
   #mayShowNews: ((status: number) => boolean) | undefined;
 
@@ -63,7 +64,7 @@ export class BatchedRequest implements Exchange {
 
   readonly meter = (bytes: number): void => {
     this.#budget?.(bytes);
-    this.#batch.lines.hold(bytes - this.#heldBytes);
+    this.#batch.lines.hold(this.#stage, bytes - this.#heldBytes);
     this.#heldBytes = bytes;
   };
 
@@ -73,7 +74,7 @@ export class BatchedRequest implements Exchange {
 
   whenRoom<Result>(build: () => Result, signal?: AbortSignal): Result | Promise<Awaited<Result>> {
     // A budget bounds a user's results instead. A user who stops reading must not keep a group's turn in a fleet.
-    return this.#budget === undefined ? this.#batch.lines.whenRoom(build, signal) : build();
+    return this.#budget === undefined ? this.#batch.lines.whenRoom(this.#stage, build, signal) : build();
   }
 
   /** Adds the request's line to the response. Never rejects. */
@@ -123,6 +124,7 @@ export class BatchedRequest implements Exchange {
     if (write === undefined) return await readValue(context, group, read, headers, this);
     if (headers["idempotency-key"] !== undefined) context.readiness.noteKeyedWrite();
     this.bytes = jsonBytes(write);
+    if (write.value === true && user === undefined) this.#stage = `unacknowledged in ${group}`;
     return await writeOperations(context, context.keys, id, write, headers, this);
   }
 
@@ -144,8 +146,10 @@ export class BatchedRequest implements Exchange {
     const line = writingJson(() => JSON.stringify({ index: this.#index, status, headers: this.#headers, body }));
     const route = this.#method === "POST" ? OPERATIONS_ROUTE : VALUE_ROUTE;
     if (!lines.isClosed) context.metrics.answered(this.#method, route, status, reply.elapsedTime);
+    lines.hold(this.#stage, -this.#heldBytes);
+    lines.hold("unsent", line.length);
     lines.add(line, () => {
-      lines.hold(-this.#heldBytes);
+      lines.hold("unsent", -line.length);
       for (const fn of this.#ends) fn(status);
     });
   }

@@ -7,7 +7,10 @@ import { StallTimer } from "../server/stall-timer.ts";
 
 export const LINES_TYPE = "application/x-ndjson";
 /** Above this, no further result is built. Otherwise a short request could ask for a thousand copies of a large value at once. */
-const UNSENT_BYTES_MAX = 8 << 20;
+const HELD_BYTES_MAX = 8 << 20;
+
+/** What a result waits for. The stages count separately, so that writes that wait for a peer hold up no read and no other group. */
+export type Stage = `unacknowledged in ${string}` | "unsent";
 
 export class ResultLines {
   readonly #reply: FastifyReply;
@@ -16,9 +19,9 @@ export class ResultLines {
   /** The callbacks of the lines that have not left yet. */
   readonly #unsent = new Set<() => void>();
   #queued: (() => void)[] = [];
-  #text = "";
+  #lines: string[] = [];
   #missing: number;
-  #unsentBytes = 0;
+  readonly #heldBytes = new Map<Stage, number>();
   #waiting: (() => void)[] = [];
 
   /** Takes the response over, and ends it after `count` lines. A reader that takes nothing for `stalledMs` is disconnected. */
@@ -35,21 +38,25 @@ export class ResultLines {
   }
 
   /** Counts the memory of a result from when it is built. A negative number gives it back. */
-  hold(bytes: number): void {
-    this.#unsentBytes += bytes;
+  hold(stage: Stage, bytes: number): void {
+    this.#heldBytes.set(stage, this.#held(stage) + bytes);
+  }
+
+  #held(stage: Stage): number {
+    return this.#heldBytes.get(stage) ?? 0;
   }
 
   /** See `Exchange.whenRoom`. Fails with `CLOSED` if the caller has left. */
-  whenRoom<Result>(build: () => Result, signal?: AbortSignal): Result | Promise<Awaited<Result>> {
+  whenRoom<Result>(stage: Stage, build: () => Result, signal?: AbortSignal): Result | Promise<Awaited<Result>> {
     if (this.isClosed) throw new ReplicationError("CLOSED", "the caller disconnected");
-    if (this.#unsentBytes <= UNSENT_BYTES_MAX) return build();
+    if (Math.max(this.#held("unsent"), this.#held(stage)) <= HELD_BYTES_MAX) return build();
     const released = new Promise<void>((resolve) => this.#waiting.push(resolve));
-    return abortable(released, signal).then(() => this.whenRoom(build, signal)) as Promise<Awaited<Result>>;
+    return abortable(released, signal).then(() => this.whenRoom(stage, build, signal)) as Promise<Awaited<Result>>;
   }
 
   /** Calls `sent` when the line has left, or never will. */
   add(line: string, sent: () => void): void {
-    this.#text += `${line}\n`;
+    this.#lines.push(`${line}\n`);
     this.#missing--;
     this.#unsent.add(sent);
     this.#queued.push(sent);
@@ -62,8 +69,9 @@ export class ResultLines {
 
   #flush(): void {
     const { raw } = this.#reply;
-    const [text, queued] = [this.#text, this.#queued];
-    this.#text = "";
+    // On a slow line, a large value would delay the small ones behind it.
+    const [text, queued] = [this.#lines.sort((a, b) => a.length - b.length).join(""), this.#queued];
+    this.#lines = [];
     this.#queued = [];
     if (this.isClosed) return this.#release(queued);
     if (!raw.headersSent) {

@@ -130,6 +130,25 @@ test("a malformed request fails alone, and a malformed batch applies nothing", a
   expect((await served.node.open("c", gCounter)).value()).toBe(1);
 });
 
+test("a number that would be rounded fails only its request", async () => {
+  const requests = [set('"]}'), set([123]), set(1)].map((write) => ({ group: "m", write }));
+  const body = JSON.stringify({ requests }).replace("123", "9007199254740993");
+  const lines = (await (await serve()).call("POST", "/v1/batch", { body })).body as { index: number }[];
+  const refusal = { status: 400, body: { detail: expect.stringContaining("$bigint") } };
+  expect(lines.toSorted((a, b) => a.index - b.index)).toMatchObject([{ status: 200 }, refusal, { status: 200 }]);
+});
+
+test("large values of writes that wait for a peer hold up no other write", async () => {
+  const served = await serve();
+  await (await served.node.open("large", lwwMap())).mutate((map) => map.set("old", "x".repeat(1_000_000)));
+  const write = { ...set(1), value: true, ack: { replicas: 1 }, timeoutMs: 60_000 };
+  const waiting = Array.from({ length: 12 }, () => ({ group: "large", write }));
+  const results = resultsOf(served, [...waiting, { group: "c", write: { ...INCREMENT, value: true } }]);
+  expect((await results.next()).value).toMatchObject({ index: 12, status: 200 });
+  await served.node.close();
+  for await (const { status } of results) expect(status).toBe(503);
+});
+
 test("each request counts against the rate of its token, and a user's new groups", async () => {
   const served = await serve(
     { limits: { requestsPerSecond: 10 } },

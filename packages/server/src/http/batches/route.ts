@@ -6,6 +6,7 @@ import type { BatchRequest } from "../api.ts";
 import { operationsSchemas } from "../routes/operations.ts";
 import { schemaCheck } from "../server/schema-compilers.ts";
 import { type BatchContext, BatchedRequest } from "./batched-request.ts";
+import { checkReadable, parseBatch } from "./body.ts";
 import { LINES_TYPE, ResultLines } from "./result-lines.ts";
 import { REQUESTS_MAX, batchSchema, requestSchema, resultSchema } from "./schemas.ts";
 
@@ -16,6 +17,7 @@ export function batchRoute(app: FastifyInstance, context: BatchContext): void {
   const schema = requestSchema(context.limits.headerBytesMax);
   const checkRequest = schemaCheck<BatchRequest>(schema, "request");
   const check = (given: unknown): BatchRequest => {
+    checkReadable(given);
     const request = checkRequest(withLowerCaseHeaders(given));
     if ((request.read === undefined) !== (request.write === undefined)) return request;
     throw new ServerError("INVALID_REQUEST", 'a request of a batch must have either "read" or "write"');
@@ -23,7 +25,7 @@ export function batchRoute(app: FastifyInstance, context: BatchContext): void {
   app.post(
     "/v1/batch",
     {
-      config: { needs: { scope: "read", over: "any", user: "any" } },
+      config: { needs: { scope: "read", over: "any", user: "any" }, parse: parseBatch },
       schema: {
         summary: "Performs independent reads and writes of any groups; each needs its own permission",
         tags: ["groups"],

@@ -89,10 +89,10 @@ function encodeRoom(url: string): string {
 function readJson(app: FastifyInstance): void {
   const decoder = new TextDecoder("utf-8", { fatal: true });
   app.removeContentTypeParser("application/json");
-  app.addContentTypeParser<Buffer>("application/json", { parseAs: "buffer" }, (_request, body, done) => {
+  app.addContentTypeParser<Buffer>("application/json", { parseAs: "buffer" }, (request, body, done) => {
     let json: unknown;
     try {
-      json = parseExactJson(decoder.decode(body));
+      json = (request.routeOptions.config.parse ?? parseExactJson)(decoder.decode(body));
     } catch (cause) {
       return done(new ServerError("INVALID_REQUEST", `the body ${unreadable(body, cause)}`, { cause }));
     }

@@ -74,6 +74,8 @@ declare module "fastify" {
     readonly isProbe?: boolean;
     /** The media type of its body; by default JSON. */
     readonly accepts?: "application/octet-stream";
+    /** Reads its JSON in place of `parseExactJson`. */
+    readonly parse?: (text: string) => unknown;
     /** Whether it is a WebSocket, and nothing else. */
     readonly isSocket?: boolean;
     /** Whether its WebSocket accepts `permessage-deflate`. Its messages must not hold credentials. */
