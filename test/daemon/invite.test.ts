@@ -118,7 +118,8 @@ test(
     await three.stop();
     const threeAgain = await Daemon.start(three.data, ...settings);
     await linked(threeAgain, two);
-    await coppice(["add", "notes/a", "--data", again.data]);
+    await until(async () => !(await fetch(`${again.ready.url}/v1/ready`)).ok);
+    expect((await coppice(["add", "notes/a", "--data", again.data])).err).toContain("removed");
     await new Promise((resolve) => setTimeout(resolve, 5000));
     for (const daemon of [back, two, threeAgain]) {
       expect(await peersOf(daemon)).not.toContain(again.ready.peerId);
@@ -129,6 +130,7 @@ test(
     await again.stop();
     const returned = await Daemon.start(again.data, "--join", await inviteOf(two, "returned"), ...settings);
     await linked(returned, two, threeAgain);
+    expect(await coppice(["add", "notes/a", "--data", returned.data])).toMatchObject({ status: 0 });
     await hasValue(back, "notes/a", 4);
   },
 );

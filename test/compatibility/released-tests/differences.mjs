@@ -24,6 +24,11 @@ export const DIFFERENCES = {
       reason: "a corrected refusal: 1.5 has one reading whatever the option decimal is, and 0.3.0 stored it",
     })),
     {
+      file: "test/daemon/invite.test.ts",
+      test: "whom an invite lets in, every member admits, and whom one member forgets, none",
+      reason: "a corrected result: a removed daemon acknowledged writes that reached nobody, and now refuses them",
+    },
+    {
       file: "packages/server/src/doctor/group-faults.test.ts",
       test: "the diagnosis names a group with lost records",
       reason: "a corrected result: lost data is an error, so that the doctor does not succeed after a loss",
