@@ -6,7 +6,7 @@ test("a daemon keeps a group that it has served, unless a setting limits the tim
   const daemons: Daemon[] = [];
   for (const flags of [[], ["--idle-grace", "0.01"], ["--idle-bytes-max", "1"]]) {
     const daemon = await Daemon.start(await temporaryDirectory(), ...flags);
-    await ask(daemon, "inc", "count");
+    expect(await ask(daemon, "add", "count", "1")).toBe("1");
     daemons.push(daemon);
   }
   const phase = async (daemon: Daemon) => /"phase": ?"(\w+)"/.exec(await ask(daemon, "groups", "--json"))?.[1];
