@@ -4,4 +4,14 @@ export { type GroupId, SUBDOCUMENT_MARK, domainOf, formatGroupId, parseGroupId }
 export { type OptionNames, checkNames, warnOfFewNames, warnOfNames } from "./option-names.ts";
 export { didYouMean } from "./suggest.ts";
 export { encodingOf } from "./text-encoding.ts";
-export { abortable, backoffMs, checkAborted, nextTurn, onAbort, pause, whenAborted, withTimeout } from "./waiting.ts";
+export {
+  abortable,
+  addCallback,
+  backoffMs,
+  checkAborted,
+  nextTurn,
+  onAbort,
+  pause,
+  whenAborted,
+  withTimeout,
+} from "./waiting.ts";

@@ -14,11 +14,23 @@ export function onAbort(signal: AbortSignal | undefined, fn: () => void): () => 
   if (!signal || signal.aborted) return () => {};
   const callbacks = callbacksOf.get(signal) ?? new Set();
   if (callbacks.size === 0) signal.addEventListener("abort", runCallbacks, { once: true });
-  // One function may be subscribed twice.
-  const callback = (): void => fn();
-  callbacksOf.set(signal, callbacks.add(callback));
+  callbacksOf.set(signal, callbacks);
+  const remove = addCallback(callbacks, fn);
   return () => {
-    if (callbacks.delete(callback) && callbacks.size === 0) signal.removeEventListener("abort", runCallbacks);
+    if (remove() && callbacks.size === 0) signal.removeEventListener("abort", runCallbacks);
+  };
+}
+
+/**
+ * Adds a function to a set that outlives it, also a second time. Returns a function that removes it, and says whether it was there.
+ * V8 keeps the former tables of a set until a full collection. Their entries must not keep all that a finished wait has used.
+ */
+export function addCallback(callbacks: Set<() => void>, fn: (() => void) | undefined): () => boolean {
+  const callback = (): void => fn?.();
+  callbacks.add(callback);
+  return () => {
+    fn = undefined;
+    return callbacks.delete(callback);
   };
 }
 

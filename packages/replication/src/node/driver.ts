@@ -10,7 +10,7 @@ import {
   domainOf,
   formatGroupId,
 } from "@coppice/storage";
-import { nextTurn } from "@coppice/storage/basics";
+import { addCallback, nextTurn } from "@coppice/storage/basics";
 import { randomBytes } from "../bytes.ts";
 import { callBack } from "../callbacks.ts";
 import type { CoreEffects, CoreOptions } from "../core/core-options.ts";
@@ -254,10 +254,7 @@ export class Driver {
   }
 
   /** Calls back when the node closes; returns how to stop that. */
-  readonly onStop: OnStop = (fn) => {
-    this.#stopWatchers.add(fn);
-    return () => void this.#stopWatchers.delete(fn);
-  };
+  readonly onStop: OnStop = (fn) => addCallback(this.#stopWatchers, fn);
 
   startTimer(delayMs: number, run: () => void): () => void {
     const timer = setTimeout(run, delayMs);

@@ -303,8 +303,9 @@ export class GroupHost {
   async acknowledgeAgain(event: Issued, { ack, timeoutMs, signal }: MutateOptions, isPast = false): Promise<void> {
     if (typeof ack !== "object") return;
     const peers = this.#peerLevel(ack);
-    const own = this.#ownCopy(peers, signal);
-    if (peers.replicas === 0) return void (await own?.wait());
+    if (peers.replicas === 0) return void (await this.#ownCopy(peers, signal)?.wait());
+    // The signal ends the wait below.
+    const own = this.#ownCopy(peers, undefined);
     const limitMs = checkTimeout(timeoutMs);
     let handle: AckHandle | undefined;
     await waitFor({
