@@ -300,10 +300,14 @@ export abstract class StorageBackend implements AsyncDisposable {
   }
 
   /** The values in the order of `keys`. */
-  async getMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
+  getMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]>;
+  /** @internal The same, with the hint that the keys are mostly absent. */
+  getMany(keys: readonly string[], expected: "absent"): Promise<(Uint8Array | undefined)[]>;
+  async getMany(keys: readonly string[], expected?: "absent"): Promise<(Uint8Array | undefined)[]> {
     this.#checkOpen();
     for (const key of keys) checkKey(key);
-    return keys.length === 0 ? [] : await this.#run("read", () => this.doGetMany(keys));
+    if (keys.length === 0) return [];
+    return await this.#run("read", () => (expected === "absent" ? this.doGetMostlyAbsent(keys) : this.doGetMany(keys)));
   }
 
   /** Pages of entries in ascending order of their keys; no page is empty. */
@@ -372,6 +376,10 @@ export abstract class StorageBackend implements AsyncDisposable {
   protected abstract doWrite(ops: readonly Op[], sync: boolean): Promise<void>;
   /** Returns copies of the values, in the order of `keys`. */
   protected abstract doGetMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]>;
+  /** @internal For an engine that has a faster way to learn that keys are absent. */
+  protected doGetMostlyAbsent(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
+    return this.doGetMany(keys);
+  }
   /** Yields pages of entries in key order. */
   protected abstract doScan(range: ScanRange): AsyncIterable<readonly Entry[]>;
   /** Yields pages of a log's entries in sequence order. */

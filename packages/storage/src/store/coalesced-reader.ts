@@ -7,17 +7,25 @@ interface Request<Key, Value> {
 /** Reads what is asked for in one turn of the event loop with one call: an engine call costs more than a read. */
 export class CoalescedReader<Key, Value> {
   readonly #readMany: (keys: readonly Key[]) => Promise<Value[]>;
+  readonly #gather: () => Promise<unknown>;
   #requests: Request<Key, Value>[] = [];
 
-  /** @param readMany gives the values in the order of their keys */
-  constructor(readMany: (keys: readonly Key[]) => Promise<Value[]>) {
+  /**
+   * @param readMany gives the values in the order of their keys
+   * @param gather waits for further requests
+   */
+  constructor(
+    readMany: (keys: readonly Key[]) => Promise<Value[]>,
+    gather: () => Promise<unknown> = () => Promise.resolve(),
+  ) {
+    this.#gather = gather;
     this.#readMany = readMany;
   }
 
   getMany(keys: readonly Key[]): Promise<Value[]> {
     return new Promise((resolve, reject) => {
       this.#requests.push({ keys, resolve, reject });
-      if (this.#requests.length === 1) queueMicrotask(() => void this.#read());
+      if (this.#requests.length === 1) void this.#gather().then(() => this.#read());
     });
   }
 

@@ -425,18 +425,18 @@ export class Domains implements GroupStorage {
     return everywhere ? this.#used() : [this.domainConfig(domainOf(prefix))];
   }
 
-  async #storeOf(id: GroupId): Promise<GroupStorage> {
+  #storeOf(id: GroupId): Promise<GroupStorage> {
     encodeGroupId(id);
-    return await this.#route(this.domainConfig(domainOf(id)));
+    return this.#route(this.domainConfig(domainOf(id)));
   }
 
   async #nodeStore(): Promise<GroupStorage> {
     return await this.#route(this.domainConfig(""));
   }
 
-  async #route(config: DomainConfig): Promise<GroupStorage> {
+  #route(config: DomainConfig): Promise<GroupStorage> {
     this.#checkOpen();
-    return await this.#open(config);
+    return this.#open(config);
   }
 
   /** The store on a configuration's adapter, once it is open. */

@@ -8,11 +8,11 @@
  * | body    | the rest                 |
  * | seal    | 4: CRC-32, see sealed.ts |
  */
-import { Writer } from "@coppice/crdt";
 import { type Entry, isKey, type Op, PAGE_ENTRIES_MAX } from "../backend.ts";
 import { newerFormat } from "../error.ts";
 import { encodeUint } from "../group-id.ts";
-import { checkSeal, seal, SEAL_BYTES } from "../sealed.ts";
+import { checkSeal, recordWriter, seal, SEAL_BYTES } from "../sealed.ts";
+import { CoalescedReader } from "./coalesced-reader.ts";
 import { RECEIPT_SPACE } from "./formats/store-keys.ts";
 import type { Receipt } from "./storage-types.ts";
 import type { StoreEngine } from "./store-engine.ts";
@@ -24,24 +24,27 @@ const DAY_MS = 86_400_000;
 /** The entry of a receipt that is committed at `now`. */
 function encodeReceipt({ name, body }: Receipt, now: number): Entry {
   const key = dayPrefix(now) + name;
-  const writer = new Writer(1 + body.length + SEAL_BYTES);
+  const writer = recordWriter(1 + body.length + SEAL_BYTES);
+  const start = writer.length;
   writer.byte(VERSION);
   writer.raw(body);
-  return { key, value: seal(writer, key) };
+  return { key, value: seal(writer, key, start) };
 }
 
 /** Reads the receipts of one backend, and removes those that have expired. */
 export class ReceiptStore {
   readonly #engine: StoreEngine;
   readonly #write: (ops: readonly Op[]) => Promise<void>;
+  readonly #reader: CoalescedReader<string, Uint8Array | undefined>;
   /** Keys below this one were removed, or are being removed. */
   #sweptBelow = "";
-  #turn: Promise<unknown> | undefined;
 
   /** @param write writes between two commits; rejects once the store closes */
   constructor(engine: StoreEngine, write: (ops: readonly Op[]) => Promise<void>) {
     this.#engine = engine;
     this.#write = write;
+    // The requests of a busy server come in ticks of their own. This way those of a turn share one read.
+    this.#reader = new CoalescedReader((keys) => engine.backend.getMany(keys, "absent"), nextTurn);
   }
 
   entries(receipts: readonly Receipt[], now: number): Entry[] {
@@ -52,9 +55,7 @@ export class ReceiptStore {
   async read(name: string, now: number): Promise<Uint8Array | undefined> {
     // Tomorrow, too: the clock may have been set back.
     const keys = [now - DAY_MS, now, now + DAY_MS].map((time) => dayPrefix(time) + name);
-    // The requests of a busy server come in ticks of their own. This way those of a turn share one read.
-    await (this.#turn ??= nextTurn().then(() => (this.#turn = undefined)));
-    const values = await this.#engine.getMany(keys);
+    const values = await this.#reader.getMany(keys);
     for (const [index, key] of keys.entries()) {
       const value = values[index];
       if (value === undefined) continue;

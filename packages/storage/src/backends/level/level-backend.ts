@@ -231,6 +231,13 @@ class LevelBackend extends StorageBackend implements Erasable {
     return values.map(plainIfAny);
   }
 
+  /** Every absence is confirmed by an iterator anyway, so a lookup before that is one more trip to the engine's thread. */
+  protected override async doGetMostlyAbsent(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
+    const values = keys.map((): Uint8Array | undefined => undefined);
+    await this.#open().read((database) => findHidden(database, keys, values));
+    return values.map(plainIfAny);
+  }
+
   async #look(database: Database, keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
     const [first] = keys;
     const values: (Uint8Array | undefined)[] =

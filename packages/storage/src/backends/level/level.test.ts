@@ -51,6 +51,12 @@ describe("levelStorage", () => {
     await backend.open();
     const missing = (values: readonly unknown[]): number => values.filter((value) => value === undefined).length;
     expect(missing(await backend.getMany([...keys, "absent"]))).toBe(1);
+    expect(await backend.getMany(["absent", "key7", "key"], "absent")).toEqual([
+      undefined,
+      Uint8Array.of(1),
+      undefined,
+    ]);
+    expect(missing(await backend.getMany(keys, "absent"))).toBe(0);
     expect(await backend.get("key7")).toEqual(Uint8Array.of(1));
     expect(await backend.get("key")).toBeUndefined();
   });
