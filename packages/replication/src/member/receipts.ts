@@ -14,6 +14,8 @@ import { ReplicationError } from "../error.ts";
 
 /** A group without a journal gets a snapshot once so many of its receipts wait for one. */
 const WAITING_MAX = 10_000;
+/** The usual size of a receipt. */
+const RECEIPT_BYTES = 128;
 
 /** What a receipt says of a write. */
 export interface FormerWrite {
@@ -23,7 +25,8 @@ export interface FormerWrite {
   readonly event?: Issued & { readonly epoch: number };
 }
 
-interface WaitingReceipt extends Receipt {
+interface WaitingReceipt extends Omit<Receipt, "body"> {
+  readonly write: FormerWrite;
   /** The first commit that can hold its write. */
   readonly ticket: number;
   /** Whether the journal of a fleet has refused its write. */
@@ -56,11 +59,14 @@ export class Receipts {
       throw new ReplicationError("ACK_UNAVAILABLE", "idempotency keys need a storage that has readReceipt");
     }
     const { pipeline } = this.#core;
-    const ticket = this.#waiting.get(encodeGroupId(id))?.get(name)?.ticket;
+    const key = encodeGroupId(id);
+    const ticket = this.#waiting.get(key)?.get(name)?.ticket;
     // A fleet may still refuse the write.
     if (ticket !== undefined && pipeline.refusalOf !== undefined)
       await new Promise<void>((resolve, reject) => pipeline.whenCommitted(ticket, resolve, reject));
-    const body = this.#waiting.get(encodeGroupId(id))?.get(name)?.body ?? (await this.#storage.readReceipt(id, name));
+    const waiting = this.#waiting.get(key)?.get(name);
+    if (waiting !== undefined) return waiting.write;
+    const body = await this.#storage.readReceipt(id, name);
     return body === undefined ? undefined : decodeReceipt(body);
   }
 
@@ -76,11 +82,11 @@ export class Receipts {
     const issued = engine?.issued;
     if (group === undefined || engine === undefined || issued === undefined) throw new TypeError("nothing was written");
     const waiting = this.#waiting.get(group.key) ?? new Map<string, WaitingReceipt>();
-    const body = encode({ answer, event: { actor: issued.actor, seq: issued.seq, epoch: group.epoch } });
+    const write = { answer, event: { actor: issued.actor, seq: issued.seq, epoch: group.epoch } };
     const { pipeline } = this.#core;
     const ticket = pipeline.ticket(false);
     const isRefused = (): boolean => pipeline.refusalOf?.(engine, [issued]) !== undefined;
-    waiting.set(name, { id, name, body, ticket, isRefused });
+    waiting.set(name, { id, name, write, ticket, isRefused });
     this.#waiting.set(group.key, waiting);
     const dropIfRefused = (): void => {
       if (!isRefused() || !waiting.delete(name)) return;
@@ -93,7 +99,7 @@ export class Receipts {
 
   /** Stores the receipt of a write that changed nothing, and so has no commit. */
   async keepUnchanged(id: GroupId, name: string, answer: string): Promise<void> {
-    await this.#storage.commit({ receipts: [{ id, name, body: encode({ answer }) }] });
+    await this.#storage.commit({ receipts: [{ id, name, body: encode(new Writer(), { answer }) }] });
   }
 
   /** Writes a commit with the receipts of the writes in it. */
@@ -117,21 +123,24 @@ export class Receipts {
   #inCommit(key: string): Receipt[] {
     const next = this.#core.pipeline.ticket(false);
     const waiting = [...(this.#waiting.get(key)?.values() ?? [])];
+    // One buffer for each receipt would cost more than its encoding.
+    const writer = new Writer(waiting.length * RECEIPT_BYTES);
     return waiting
       .filter(({ ticket, isRefused }) => ticket < next && !isRefused())
-      .map(({ id, name, body }) => ({ id, name, body }));
+      .map(({ id, name, write }) => ({ id, name, body: encode(writer, write) }));
   }
 }
 
-function encode({ answer, event }: FormerWrite): Uint8Array {
-  const writer = new Writer(answer.length + 32);
+/** Appends a receipt, and returns its bytes. */
+function encode(writer: Writer, { answer, event }: FormerWrite): Uint8Array {
+  const start = writer.length;
   writer.string(answer);
   if (event !== undefined) {
     writer.uint(event.epoch);
     writer.actor(event.actor);
     writer.uint(event.seq);
   }
-  return writer.take();
+  return writer.peek(start);
 }
 
 export function decodeReceipt(body: Uint8Array): FormerWrite {

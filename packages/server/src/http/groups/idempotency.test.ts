@@ -1,5 +1,6 @@
 import { builtinTypes } from "@coppice/crdt";
 import { createMemoryNetwork, createNode, digestOf } from "@coppice/replication";
+import { NodeInternals } from "@coppice/replication/internal";
 import { type Op, StorageError, createGroupStore, exportGroups, importGroups } from "@coppice/storage";
 import { levelStorage } from "@coppice/storage/level";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -146,4 +147,12 @@ test("a repetition fails if a restore has deleted the group, also after its re-c
   expect(await send(second, "dropped", recreating)).toMatchObject({ status: 410, body: { code: "GROUP_DELETED" } });
   await send(second, "later", recreating);
   expect(await send(second, "dropped", recreating)).toMatchObject({ status: 410 });
+});
+
+test("a receipt has the name and the fingerprint that 0.4.0 gave it, so a retry finds it after an upgrade", async () => {
+  const served = await serve();
+  const value = { z: [{ b: null, a: "é" }], 10: 1, 9: 2, Z: 3 };
+  await send(served, "k", { type: "lwwmap", operations: [{ op: "set", args: ["k", value] }] });
+  const receipt = await new NodeInternals(served.node).receipts.find("a", "EEvKIQ8eAKQGNCWJbYmGY-");
+  expect(JSON.parse(receipt?.answer ?? "[]")[0]).toBe("9DpC8t7Sw-M");
 });

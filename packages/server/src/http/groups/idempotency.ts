@@ -45,7 +45,8 @@ type Kept = [request: string, digest: string, sessionToken: string, results: rea
 /** The idempotency keys of one server. */
 export class IdempotencyKeys {
   readonly node: NodeInternals;
-  readonly #held = new Map<string, Promise<void>>();
+  /** The keys that requests hold, each with the requests that wait for it. */
+  readonly #held = new Map<string, (() => void)[]>();
 
   constructor(node: Node) {
     this.node = new NodeInternals(node);
@@ -58,12 +59,16 @@ export class IdempotencyKeys {
   async claim(id: GroupId, key: string, operations: unknown): Promise<KeyClaim> {
     const { receipts } = this.node;
     const name = hashOf(encodeGroupId(id) + key, 22);
-    const request = hashOf(JSON.stringify(operations, sortKeys), 11);
-    const unhold = await this.#hold(name);
+    const request = hashOf(JSON.stringify(withSortedKeys(operations)), 11);
+    while (this.#held.has(name)) await new Promise<void>((resolve) => this.#held.get(name)?.push(resolve));
+    const waiting: (() => void)[] = [];
+    this.#held.set(name, waiting);
     let isReleased = false;
     const release = (): void => {
+      if (isReleased) return;
       isReleased = true;
-      unhold();
+      this.#held.delete(name);
+      for (const wake of waiting) wake();
     };
     const answerOf = ({ digest, sessionToken, results }: Outcome): string =>
       JSON.stringify([request, digest, sessionToken, results] satisfies Kept);
@@ -87,17 +92,6 @@ export class IdempotencyKeys {
       throw error;
     }
   }
-
-  async #hold(name: string): Promise<() => void> {
-    while (this.#held.has(name)) await this.#held.get(name);
-    let wake = (): void => {};
-    const held = new Promise<void>((resolve) => (wake = resolve));
-    this.#held.set(name, held);
-    return () => {
-      if (this.#held.get(name) === held) this.#held.delete(name);
-      wake();
-    };
-  }
 }
 
 /** In a fleet, another server has claimed the key and not finished. */
@@ -120,7 +114,10 @@ function hashOf(text: string, length: number): string {
 }
 
 /** Some languages write the fields of an object in another order each time. */
-function sortKeys(_key: string, value: unknown): unknown {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
-  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+function withSortedKeys(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map(withSortedKeys);
+  const fields = value as Readonly<Record<string, unknown>>;
+  const keys = Object.keys(fields).toSorted();
+  return Object.fromEntries(keys.map((key) => [key, withSortedKeys(fields[key])]));
 }

@@ -1,4 +1,4 @@
-import { type MutateOptions, ReplicationError } from "@coppice/replication";
+import { type GroupStatus, type MutateOptions, ReplicationError } from "@coppice/replication";
 import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage";
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { FastifyInstance } from "fastify";
@@ -173,8 +173,9 @@ export async function writeOperations(
   try {
     const former = claim?.former;
     // The former write may have been committed, or the group unloaded, while the request waited for its key.
-    if (claim !== undefined && (former !== undefined || context.node.group(id) === undefined))
-      await context.fleet?.find(id);
+    const { fleet } = context;
+    if (fleet !== undefined && claim !== undefined && (former !== undefined || context.node.group(id) === undefined))
+      await fleet.find(id);
     if (former === undefined) await consistency.reach(id, grant);
     else exchange.header("idempotent-replayed", "true");
     // Other writes merge with a group that arrives later.
@@ -194,7 +195,7 @@ export async function writeOperations(
         : await replay(context, keys, id, body, former, exchange);
     // Most writes return nothing of the group, and need not wait for another poll.
     if (answer.value !== undefined || answer.results.some((result) => (result ?? null) !== null))
-      await context.fleet?.checkAgain(grant).catch((error: unknown) => Promise.reject(unacknowledged(error)));
+      await fleet?.checkAgain(grant).catch((error: unknown) => Promise.reject(unacknowledged(error)));
     // A replay reads the value after its wait, and the right may have ended by then.
     if (former !== undefined && !grant.isValid) throw new RequestFailure(grant.endReason, { applied: true });
     if (former !== undefined) exchange.meter?.(jsonBytes(answer));
@@ -261,12 +262,12 @@ async function perform(
 ): Promise<Answer> {
   // The right may have ended during the wait for a key or a turn.
   author.grant.checkValid();
-  const phase = context.node.group(id)?.phase;
-  const wasDeleted = phase === "deleted";
-  const isNew = phase === undefined || wasDeleted;
+  const status = context.node.group(id);
+  const wasDeleted = status?.phase === "deleted";
+  const isNew = status === undefined || wasDeleted;
   // Before it is created.
   if (isNew) checkConditions(conditions, undefined);
-  const type = typeOf(context, id, request);
+  const type = typeOf(context, id, status, request);
   context.userWrites.checkType(author.grant.user, id, type.name);
   const run = compileOperations(context.types, type, request.operations, meterOf(context, author));
   return await withDeadline(context, (request.timeoutMs ?? WAIT_MS_DEFAULT) + GRACE_MS, async (signal) => {
@@ -370,8 +371,12 @@ function sessionTokenOf(write: { readonly sessionToken: string }): string {
  * The type to open the group as. What is stored decides; `type`, or else that of the domain, creates. A group that was
  * deleted begins anew only as `recreate` says, so a type from its domain is no reason to be asked for one.
  */
-function typeOf({ node, types, domains }: RouteContext, id: GroupId, request: OperationsRequest): AnyCrdtType {
-  const status = node.group(id);
+function typeOf(
+  { types, domains }: RouteContext,
+  id: GroupId,
+  status: GroupStatus | undefined,
+  request: OperationsRequest,
+): AnyCrdtType {
   const exists = status !== undefined && status.phase !== "deleted";
   if (exists && request.type !== undefined && request.type !== status.type) {
     const detail = `the group ${formatGroupId(id)} is a ${status.type}, not a ${request.type}`;
