@@ -302,7 +302,7 @@ export interface BatchRequest {
   readonly write?: OperationsRequest;
   readonly read?: {
     readonly key?: string | readonly string[];
-    readonly consistency?: string;
+    readonly consistency?: string | number;
     readonly timeoutMs?: number;
   };
   readonly headers?: Readonly<Record<string, string>>;

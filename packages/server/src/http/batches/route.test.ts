@@ -192,3 +192,9 @@ test("large values are built only as fast as the caller reads them", { tags: "de
     unread.destroy();
   }
 });
+
+test("a read names its number of peers as a number or as in a query", async () => {
+  const reads = [1, "1", 0, 1.5].map((consistency) => ({ group: "a", read: { consistency, timeoutMs: 1 } }));
+  const results = await batch(await serve(), reads);
+  expect(outcomes(results)).toEqual(["TIMEOUT", "TIMEOUT", "INVALID_REQUEST", "INVALID_REQUEST"]);
+});

@@ -1,4 +1,5 @@
 // The JSON schemas of a batch, made of those of the routes that its requests stand for.
+import { readQueryProperties } from "../groups/consistency.ts";
 import { valueQuerySchema, valueSchema } from "../routes/groups.ts";
 import { operationsSchemas } from "../routes/operations.ts";
 import { HEADER_VALUE } from "../server/schema-errors.ts";
@@ -13,12 +14,14 @@ export function requestSchema(headerBytesMax: number): object {
     { maxLength: headerBytesMax, ...schema, pattern: HEADER_VALUE },
   ]);
   const timeoutMs = { type: "integer", minimum: 0, description: "The timeout in milliseconds, by default 10 000" };
+  const { description, ...named } = readQueryProperties.consistency;
+  const consistency = { description, anyOf: [named, { type: "integer", minimum: 1, maximum: 9999 }] };
   return {
     ...partialObject({
       group: { type: "string", description: "The group's id in its text form: `words/a`" },
       write: { ...operationsSchemas.body, description: "The body of `POST /v1/groups/{id}/operations`" },
       read: {
-        ...partialObject({ ...valueQuerySchema.properties, timeoutMs }),
+        ...partialObject({ ...valueQuerySchema.properties, consistency, timeoutMs }),
         description: "The query of `GET /v1/groups/{id}/value`",
       },
       headers: partialObject(Object.fromEntries(headers)),

@@ -19,7 +19,7 @@ export interface SessionHeaders {
 }
 
 export interface ReadQuery {
-  readonly consistency?: string;
+  readonly consistency?: string | number;
   readonly timeoutMs?: string | number;
 }
 
