@@ -36,6 +36,15 @@ export async function* chunksOf({ body }: FetchResponse, heard?: () => void): As
   }
 }
 
+/** Calls `heard` for each chunk, unless the response has no stream, as that of a polyfill. */
+export async function textOf(response: FetchResponse, heard: () => void): Promise<string> {
+  if (!response.body) return await response.text();
+  const decoder = new TextDecoder();
+  let text = "";
+  for await (const chunk of chunksOf(response, heard)) text += decoder.decode(chunk, { stream: true });
+  return text + decoder.decode();
+}
+
 /** Safari cannot iterate over a stream. */
 async function* read(body: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   const reader = body.getReader();

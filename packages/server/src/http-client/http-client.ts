@@ -64,7 +64,8 @@ export interface HttpReadResult {
 }
 
 interface Call extends GroupRequest {
-  readonly attemptMs: number;
+  /** An attempt ends after a silence of this length. */
+  silenceMs: number;
   readonly state: WriteState;
   readonly onNode?: OnNode | undefined;
 }
@@ -158,7 +159,7 @@ export class HttpClient {
       group: checkGroup(group),
       headers: { "idempotency-key": idempotencyKey, ...sessionHeader(options) },
       write: JSON.stringify(request, refuseLossy),
-      attemptMs: (request.timeoutMs ?? WAIT_MS_DEFAULT) + ANSWER_MS,
+      silenceMs: (request.timeoutMs ?? WAIT_MS_DEFAULT) + ANSWER_MS,
       state: { applied: url === undefined ? false : undefined, url: url && checkUrl(url), idempotencyKey },
       onNode,
     };
@@ -180,7 +181,7 @@ export class HttpClient {
       group: checkGroup(group),
       keys: [key].flat().map((each) => checkText(String(each))),
       headers: sessionHeader(options),
-      attemptMs: WAIT_MS_DEFAULT + ANSWER_MS,
+      silenceMs: WAIT_MS_DEFAULT + ANSWER_MS,
       state: { applied: false, url: undefined, idempotencyKey: undefined },
     };
     const { body, headers } = await this.#call(call, signal);
@@ -250,15 +251,22 @@ export class HttpClient {
     const source = this.#token;
     let token: string;
     try {
-      token = typeof source === "string" ? source : await askToken(() => source(url), call.attemptMs, signal);
+      token = typeof source === "string" ? source : await askToken(() => source(url), call.silenceMs, signal);
       token = checkHeader(token);
       Object.values(call.headers).forEach(checkHeader);
     } catch (error) {
       const detail = `no token or key to send: ${String(error)}`;
       return { code: "INVALID_OPTIONS", detail, applied: false, isTransient: false };
     }
-    const { reply, cancel } = this.#sender.send(url, token, call);
-    const timer = setTimeout(() => cancel(late()), call.attemptMs);
+    const { reply, cancel, heardAt } = this.#sender.send(url, token, call);
+    const checkSilence = (): void => {
+      const leftMs = heardAt() + call.silenceMs - performance.now();
+      if (leftMs > 0) return void (timer = setTimeout(checkSilence, leftMs));
+      // `fetch` does not show the progress of an upload, so a slow one looks like silence.
+      if (call.write !== undefined) call.silenceMs *= 2;
+      cancel(late());
+    };
+    let timer = setTimeout(checkSilence, call.silenceMs);
     const stop = onAbort(signal, () => cancel(signal.reason));
     try {
       const response = await reply;

@@ -1,7 +1,8 @@
-import { nextTurn } from "@coppice/storage/basics";
-import { expect, test } from "vitest";
+import { nextTurn, pause } from "@coppice/storage/basics";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { TOKEN, serve } from "../http/gateway.test-support.ts";
 import type { GatewayOptions } from "../http/gateway.ts";
+import type { Fetch } from "./fetch.ts";
 import { type FetchResponse, createHttpClient, nodeFetch } from "./index.ts";
 
 const INCREMENT = { type: "gcounter", operations: [{ op: "increment" }] };
@@ -46,7 +47,7 @@ test.for([nodeFetch, fetch])("concurrent calls share a request, and keep their o
   expect(await client.read("c")).toMatchObject({ value: 2 });
   controller.abort();
   expect(await waiting).toMatchObject({ code: "ABORTED", applied: undefined });
-  expect(routes).toEqual(["operations", "batch", "value"]);
+  expect(routes).toEqual(["operations", "batch", "batch", "value"]);
 });
 
 test("a lone call leaves before the event loop turns, and an aborted call takes no other with it", async () => {
@@ -112,4 +113,56 @@ test("a key with spaces names one write, whether other calls are made beside it 
   await expect(client.write("c", INCREMENT, { idempotencyKey: "€" })).rejects.toMatchObject({
     code: "INVALID_OPTIONS",
   });
+});
+
+test("a write does not wait for the response to the reads beside it", async () => {
+  const { client, meddlers, increments } = await start();
+  await increments(1);
+  let release = (): void => {};
+  meddlers.push((send) => new Promise<void>((resolve) => (release = resolve)).then(() => send()));
+  const reads = Promise.all([client.read("c"), client.read("c")]);
+  await increments(2);
+  release();
+  expect(await reads).toMatchObject([{ value: 3 }, { value: 3 }]);
+});
+
+/** A client on a fake clock. `respond` gets each request but those for readiness. */
+function slowClient(batch: boolean, respond: (signal: AbortSignal) => Promise<Response>) {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const attempts = vi.fn(respond);
+  const send: Fetch = async (url, { signal }) => (url.endsWith("/ready") ? new Response("") : await attempts(signal));
+  return { attempts, client: createHttpClient({ urls: ["http://node.invalid"], token: "t", batch, fetch: send }) };
+}
+
+async function afterAMinute<Result>(call: Promise<Result>): Promise<Result> {
+  for (let second = 0; second < 59; second++) await vi.advanceTimersByTimeAsync(1000).then(nextTurn);
+  return await call;
+}
+
+test.for([false, true])("a response may take any time while its bytes keep arriving (batch: %s)", async (batch) => {
+  const body = { value: "ö".repeat(100) };
+  const lines = [0, 1].map((index) => `${JSON.stringify({ index, status: 200, headers: {}, body })}\n`);
+  const bytes = new TextEncoder().encode(batch ? lines.join("") : JSON.stringify(body));
+  const { client, attempts } = slowClient(batch, async (signal) => {
+    let at = 0;
+    const pull = async (stream: ReadableStreamDefaultController) => {
+      await pause(10_000, signal);
+      stream.enqueue(bytes.subarray(at, (at += Math.ceil(bytes.length / 5))));
+      if (at >= bytes.length) stream.close();
+    };
+    return new Response(new ReadableStream({ pull }), { headers: { "content-type": "application/x-ndjson" } });
+  });
+  expect(await afterAMinute(Promise.all([client.read("a"), client.read("b")]))).toMatchObject([body, body]);
+  expect(attempts).toHaveBeenCalledTimes(batch ? 1 : 2);
+});
+
+test("a write whose upload outlasts the first attempt arrives with the second", async () => {
+  const { client, attempts } = slowClient(false, async (signal) => {
+    await pause(20_000, signal);
+    signal.throwIfAborted();
+    return Response.json({ results: [null] });
+  });
+  expect(await afterAMinute(client.write("c", INCREMENT))).toMatchObject({ results: [null] });
+  expect(attempts).toHaveBeenCalledTimes(2);
 });

@@ -1,7 +1,7 @@
 // Sends each attempt of a call to a node: alone, or in a batch with the attempts that are made at the same time.
 import { nextTurn } from "@coppice/storage/basics";
 import type { BatchResult } from "../http/api.ts";
-import { type Fetch, type FetchResponse, chunksOf } from "./fetch.ts";
+import { type Fetch, type FetchResponse, chunksOf, textOf } from "./fetch.ts";
 import { parseObject } from "./foreign-response.ts";
 
 /** A read or a write. */
@@ -27,6 +27,8 @@ export interface Reply extends Pick<FetchResponse, "status" | "headers"> {
 export interface Sending {
   /** Rejects if the connection fails. */
   readonly reply: Promise<Reply>;
+  /** When the last bytes of its response arrived, by `performance.now`. */
+  heardAt(): number;
   cancel(reason: unknown): void;
 }
 
@@ -51,6 +53,7 @@ interface Batch {
   readonly waiters: Set<Waiter>;
   readonly controller: AbortController;
   length: number;
+  heardAt: number;
 }
 
 /** Larger batches share more commits and messages, but occupy the node for longer at a time. */
@@ -66,7 +69,8 @@ export class Sender {
   readonly #environment: SenderEnvironment;
   /** The nodes that take no batches. An entry lasts until the node stops, as it does for an upgrade. */
   readonly #withoutRoute = new Set<string>();
-  #filling: Batch | undefined;
+  /** Reads and writes travel apart, because a large value delays the results behind it. */
+  readonly #filling: { reads?: Batch | undefined; writes?: Batch | undefined } = {};
   #waiting = 0;
 
   constructor(environment: SenderEnvironment) {
@@ -85,22 +89,33 @@ export class Sender {
         if (batch.waiters.size === 0) batch.controller.abort(reason);
       };
     });
-    return { reply, cancel };
+    return { reply, cancel, heardAt: () => batch.heardAt };
   }
 
   #batchFor(url: string, token: string, request: GroupRequest): Batch {
     const joins = this.#mayJoin(url, request);
     const length = joins ? lengthOf(request) : 0;
-    const open = joins ? this.#filling : undefined;
+    const kind = request.write === undefined ? "reads" : "writes";
+    const open = joins ? this.#filling[kind] : undefined;
     const hasRoom = open !== undefined && open.waiters.size < REQUESTS_MAX && open.length + length <= LENGTH_MAX;
     if (hasRoom && open.url === url && open.token === token && open.waiters.size > 0) {
       open.length += length;
       return open;
     }
-    const batch: Batch = { url, token, length, waiters: new Set(), controller: new AbortController() };
-    if (joins) this.#filling = batch;
+    const batch: Batch = {
+      url,
+      token,
+      length,
+      heardAt: -Infinity,
+      waiters: new Set(),
+      controller: new AbortController(),
+    };
+    if (joins) this.#filling[kind] = batch;
     // A busy program makes its calls in many callbacks of one turn. A lone call waits for nothing.
-    void (joins && this.#waiting > 0 ? nextTurn() : Promise.resolve()).then(() => this.#send(batch));
+    void (joins && this.#waiting > 0 ? nextTurn() : Promise.resolve()).then(() => {
+      if (this.#filling[kind] === batch) this.#filling[kind] = undefined;
+      return this.#send(batch);
+    });
     return batch;
   }
 
@@ -116,18 +131,18 @@ export class Sender {
   }
 
   async #send(batch: Batch): Promise<void> {
-    if (this.#filling === batch) this.#filling = undefined;
     const waiters = [...batch.waiters];
     const [first] = waiters;
     if (first === undefined) return;
     const isOfBatch = waiters.length > 1;
+    const heard = (): void => void (batch.heardAt = performance.now());
     try {
       const response = await this.#fetch(batch, isOfBatch ? together(waiters) : alone(first.request));
       const { status, headers } = response;
       if (isOfBatch && response.ok && headers.get("content-type")?.includes("ndjson") === true)
-        return await this.#readResults(batch, waiters, response);
+        return await this.#readResults(batch, waiters, chunksOf(response, heard));
       if (isOfBatch && NO_ROUTE.has(status)) this.#withoutRoute.add(batch.url);
-      const json = parseObject(await response.text());
+      const json = parseObject(await textOf(response, heard));
       for (const waiter of waiters) this.#take(batch, waiter)?.resolve({ status, headers, json, isOfBatch });
     } catch (error) {
       this.#withoutRoute.delete(batch.url);
@@ -149,11 +164,11 @@ export class Sender {
     return response;
   }
 
-  async #readResults(batch: Batch, waiters: readonly Waiter[], response: FetchResponse): Promise<void> {
+  async #readResults(batch: Batch, waiters: readonly Waiter[], chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const decoder = new TextDecoder();
     let rest = "";
     let missing = waiters.length;
-    for await (const chunk of chunksOf(response)) {
+    for await (const chunk of chunks) {
       const lines = decoder.decode(chunk, { stream: true }).split("\n");
       lines[0] = rest + lines[0];
       rest = lines.pop() ?? "";
