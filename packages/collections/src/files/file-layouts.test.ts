@@ -33,6 +33,8 @@ describe("an array within an object", () => {
     [`{"id": "x", "data": [{}], "r": {"\\u00e4": ${ITEMS}}}`, { arrayAt: "r.ä" }],
     [`{"data": ${ITEMS}}`, { row: ({ id, v = 0 }) => ({ id: String(id), v }) }],
     [`{"data": ${ITEMS}}`, { row: ({ id, v }) => ({ id: (id as string).trim(), v }) }],
+    [`{"data": ${ITEMS}}`, { row: ({ id, v = 0 }) => ({ id: [id].join("-") || "-", v }) }],
+    [`{"items": ${ITEMS}, "total": 2}`, { row: (line) => (Number(line["v"]) > 1 ? line : undefined) }],
   ])("is read: %s", async (text, options) => {
     expect(await read("a.json", text, options)).toEqual(ROWS);
   });
@@ -44,12 +46,29 @@ describe("an array within an object", () => {
 
   it("is part of an object that makes a row", async () => {
     let calls = 0;
-    const row = () => ({ id: "x", v: ++calls });
+    const row: Options["row"] = ({ data }) => ({ id: "x", v: ++calls * Number(Array.isArray(data)) });
     expect(await read("a.json", `{"data": ${ITEMS}, "id": "x", "v": 1}`)).toEqual([{ id: "x", v: 1 }]);
     expect(await read("a.json", `{"data": ${ITEMS}}`, { row })).toEqual([{ id: "x", v: 1 }]);
     const order = `{"isCancelled": true, "lines": ${ITEMS}}`;
     expect(await read("a.json", order, { row: (line) => (line["isCancelled"] ? undefined : line) })).toEqual([]);
+    const draft = `{"isDraft": true, "data": ${ITEMS}}`;
+    expect(await read("a.json", draft, { row: (line) => (line["isDraft"] ? undefined : line) })).toEqual([]);
+    const kept = { row: (raw: unknown) => ({ id: "x", v: 1, raw }) };
+    expect(await read("a.json", `{"data": ${ITEMS}}`, kept)).toEqual([{ id: "x", v: 1 }]);
   });
+
+  it.each([`{"status": "ok", "items": ${ITEMS}}`, `{"data": null, "errors": ${ITEMS}}`])(
+    "does not empty a table if row skips its object: %s",
+    async (text) => {
+      await using node = await createNode({});
+      const table = await openTable(node, defineTable({ name: "items", key: "id", schema }));
+      await table.putAll(ROWS);
+      const options: Options = { replace: true, row: (line) => (line["status"] === "active" ? line : undefined) };
+      await expect(importRows(table, new File([text], "a.json"), options)).rejects.toThrow(/empty the table.*arrayAt/);
+      expect(await importRows(table, new File([text], "a.json"), { ...options, onBad() {} })).toMatchObject({ bad: 1 });
+      expect([...table.rows()]).toEqual(ROWS);
+    },
+  );
 
   it.each<[string, RegExp, Options?]>([
     [`{"a": ${ITEMS}, "b": ${ITEMS}}`, /arrayAt to "a" or "b"/],
@@ -129,6 +148,15 @@ describe("a decimal point that row has written", () => {
       { id: "b", v: 1.202, w: 1202 },
     ]);
   });
+});
+
+it.each([
+  ["1.200,50", ",", 1200],
+  ["1.200.300,5 EUR", ",", 1_200_300],
+  ["1,200.50", ".", 1200],
+] as const)("%s keeps the format of its file when row cuts the decimals off", async (cell, decimal, w) => {
+  const row: Options["row"] = ({ id, x }) => ({ id, v: 0, w: String(x).split(decimal)[0] });
+  expect(await read("a.csv", `id;x\na;${cell}\n`, { row, decimal })).toEqual([{ id: "a", v: 0, w }]);
 });
 
 it("a column of text is no counter whose name has another letter case", async () => {

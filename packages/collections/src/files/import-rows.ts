@@ -22,7 +22,7 @@ import type { FileStyle } from "./cell-readings.ts";
 import { CellError, CellValues, type LineValues, type ReadLine } from "./cell-values.ts";
 import { noteOrders } from "./coerced-dates.ts";
 import { CsvTrouble } from "./csv-cells.ts";
-import { type OmittedField, followsCell, watchEmptyCells, withEmptyCell } from "./emptied-fields.ts";
+import { type OmittedField, followsCell, watchCell, watchEmptyCells, withEmptyCell } from "./emptied-fields.ts";
 import { type FileLine, type Position, TOO_LONG } from "./file-line.ts";
 import { type DateOptions, styleOf } from "./file-style.ts";
 import { type FileFormat, checkCsvOptions, checkLayout, formatOf } from "./format.ts";
@@ -206,8 +206,8 @@ class Import {
   readonly #spared: SparedRows;
   readonly #keys = new Set<string>();
   readonly #ignored = new Set<string>();
-  /** A short last line without a line end, which the option `row` has skipped. */
-  #footer: ReadLine | undefined;
+  /** A line that the option `row` has skipped, and that may stand for missing rows: a truncated one, or a wrapper. */
+  #doubted: { readonly at: Position; readonly reason: string } | undefined;
   /** See `RowChanges`. */
   readonly #sources = new Map<string, string>();
   /** The only object of a JSON file, if it has proved to be a row. `row` is not called again for it. */
@@ -299,7 +299,7 @@ class Import {
           this.#count(key);
         }
       }
-      this.#checkFooter();
+      this.#checkSkipped();
       // Only now, because `row` may count its calls.
       for (const checked of omitting.values()) this.#removeEmptied(replacement, checked);
     };
@@ -337,11 +337,11 @@ class Import {
     }
   }
 
-  /** Refuses a skipped last line if rows would be deleted: nothing tells a footer from a cut before those rows. */
-  #checkFooter(): void {
-    if (this.#footer?.cut === undefined || !this.#lacksRows()) return;
+  /** Refuses a doubted line if rows would be deleted: nothing tells a footer from a cut before those rows. */
+  #checkSkipped(): void {
+    if (this.#doubted === undefined || !this.#lacksRows()) return;
     this.#skipped--;
-    this.#refuse(this.#footer, `${this.#footer.cut}; if it is complete, add a line end or set the option wholeRows`);
+    this.#refuse(this.#doubted.at, this.#doubted.reason);
   }
 
   /** Whether the table has rows that no line has named. */
@@ -423,7 +423,7 @@ class Import {
     if (format === "jsonl") return yield* readJsonl(text, row !== undefined);
     if (format === "json") {
       const [{ keyFields }, file] = [this.#definition, this.#file.name];
-      const isRow = (line: FileLine, mayBeSkipped: boolean): boolean => this.#isSoleRow(line, values, mayBeSkipped);
+      const isRow = (line: FileLine): boolean => this.#isSoleRow(line, values);
       return yield* readJsonFile(text, { file, isMapped: row !== undefined, arrayAt, keyFields, isRow });
     }
     const onHeader = (mark: string, skipped: number): void => {
@@ -442,25 +442,36 @@ class Import {
     }
   }
 
-  /** Whether the option `row` or the schema makes a row of an object that looks like a wrapper. */
-  #isSoleRow(found: FileLine, values: CellValues, mayBeSkipped: boolean): boolean {
+  /** Whether the option `row` or the schema takes an object that looks like a wrapper for a row. */
+  #isSoleRow(found: FileLine, values: CellValues): boolean {
+    const { row: make } = this.#options;
+    const used = new Set<string>();
+    const watched: ImportOptions<AnyRow>["row"] = (object, place) => {
+      for (const name of Object.keys(object)) watchCell(object, name, used);
+      // The result may contain the object itself.
+      return copyOf(make?.(object, place));
+    };
     try {
-      const [line] = [this.#mapped(found, false)].flat();
-      if (line === undefined && mayBeSkipped) this.#sole = [];
-      else this.#skipped = 0;
-      if (line === undefined || !isRead(line)) return this.#sole !== undefined;
-      values.learn([line]);
-      // That is what `String(line.id)` makes of a wrapper.
-      if (!rowKeyText(this.#definition, values.read(line).output).includes("undefined")) this.#sole = line;
+      const [line] = [this.#mapped(found, false, make && watched)].flat();
+      // A function for the items finds none of their members in a wrapper.
+      if (make === undefined || used.size > 0) this.#sole = line === undefined ? [] : this.#ifKeyed(line, values);
     } catch {
-      // A function for the items need not expect their wrapper.
+      // Nor need it expect one.
     }
+    if (this.#sole === undefined) [this.#skipped, this.#doubted] = [0, undefined];
     return this.#sole !== undefined;
   }
 
+  #ifKeyed(line: FileLine, values: CellValues): FileLine | undefined {
+    if (!isRead(line)) return undefined;
+    values.learn([line]);
+    // That is what `String(line.id)` makes of a wrapper.
+    return rowKeyText(this.#definition, values.read(line).output).includes("undefined") ? undefined : line;
+  }
+
   /** Applies the option `row`. */
-  #mapped(found: FileLine, isPart: boolean): FileLine | [] {
-    const { row: make, replace = false, keepOmitted = false } = this.#options;
+  #mapped(found: FileLine, isPart: boolean, make: ImportOptions<AnyRow>["row"] = this.#options.row): FileLine | [] {
+    const { replace = false, keepOmitted = false } = this.#options;
     const refused = (trouble: string): FileLine => ({ line: found.line, row: undefined, trouble });
     const doubt = found.cut ?? found.doubt;
     if (make === undefined || !isRead(found)) return doubt === undefined ? found : refused(doubt);
@@ -476,7 +487,16 @@ class Import {
       return refused(doubt);
     }
     if (row === undefined) {
-      if (found.cut !== undefined) this.#footer = found;
+      if (found.cut !== undefined)
+        this.#doubted = {
+          at: found,
+          reason: `${found.cut}; if it is complete, add a line end or set the option wholeRows`,
+        };
+      else if (found.hint !== undefined)
+        this.#doubted = {
+          at: found,
+          reason: "is the file's only object, and the option row skips it, which would empty the table",
+        };
       this.#skipped++;
       return [];
     }

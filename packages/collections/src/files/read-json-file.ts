@@ -14,7 +14,7 @@ export interface JsonOptions {
   readonly arrayAt: string | undefined;
   readonly keyFields: readonly string[];
   /** Whether the only object of the file makes a row, although it lacks a key field. */
-  isRow(line: FileLine, mayBeSkipped: boolean): boolean;
+  isRow(line: FileLine): boolean;
 }
 
 /** The rows of a text that comes in parts, in batches. Throws `INVALID_FILE`. */
@@ -40,7 +40,7 @@ export async function* readJsonFile(
       yield* parts;
     })();
     if (path !== undefined) return yield* readJson(unwrap(all, path, file), file, isMapped);
-    const hint = mayWrap && first.candidates.length > 0 ? `; if the rows are within it, ${remedy(first)}` : undefined;
+    const hint = mayWrap && first.candidates.length > 0 ? hintOf(first) : undefined;
     for await (const lines of readJson(all, file, isMapped))
       yield hint === undefined ? lines : lines.map((line) => ({ ...line, hint }));
     return undefined;
@@ -55,9 +55,11 @@ function wrappedPath(object: JsonWrapper, text: string, options: JsonOptions): s
   if (path === undefined || options.keyFields.every((field) => object.names.has(field))) return undefined;
   if (sizeTrouble(text) !== undefined) return path;
   const line = text.slice(0, text.indexOf("{")).split(/\r\n?|\n/).length;
-  // Such as one order with its lines.
-  const mayBeSkipped = !object.names.has("data") && object.names.size > 1;
-  return options.isRow({ line, ...readJsonRow(text, options.isMapped) }, mayBeSkipped) ? undefined : path;
+  return options.isRow({ line, hint: hintOf(object), ...readJsonRow(text, options.isMapped) }) ? undefined : path;
+}
+
+function hintOf(object: JsonWrapper): string {
+  return `; if the rows are within it, ${remedy(object)}`;
 }
 
 async function* inParts(texts: AsyncIterable<string>): AsyncGenerator<string, undefined> {

@@ -26,6 +26,12 @@ function figuresIn(cell: string, column: string): Figure[] {
   });
 }
 
+/** A `row` that cuts the decimals off 1.200,50 leaves a mark of the file. */
+function withWholePart(figure: Figure): Figure[] {
+  const whole = /^\d+([.,])(?:\d+\1)*\d+(?=(?!\1)[.,]\d+$)/.exec(figure.text)?.[0];
+  return whole === undefined ? [figure] : [figure, ...figuresIn(whole, figure.column)];
+}
+
 /** The form of a date without its year or its marks. A `row` that only completes it has not chosen its order. */
 function orderOfPartialDate(text: string): string | undefined {
   const parts =
@@ -57,7 +63,7 @@ export class RowChanges {
     for (const [column, cell] of Object.entries(line)) {
       for (const text of textsIn(cell)) {
         this.#texts.push(text);
-        for (const figure of figuresIn(text, column)) {
+        for (const figure of figuresIn(text, column).flatMap(withWholePart)) {
           const alike = this.#figures.get(figure.digits) ?? new Map<string, Figure>();
           this.#figures.set(figure.digits, alike.set(`${column} ${figure.form}`, figure));
         }
