@@ -102,6 +102,29 @@ describe.each(["handler", "webhook"])("a %s", (kind) => {
     await expectStatus(node, { refusedRows: bad.length });
   });
 
+  test.each([1, 2])("gets %s refused rows of each of two groups together, beside a bad group", async (count) => {
+    const mirror = new Mirror();
+    const node = await start({ feeds: [await mirror.feed(kind)] });
+    const seats = (name: string, title: string) => Array.from({ length: count }, (_, id) => card(name, id, title));
+    const [before, after] = [
+      [...seats("a", "x"), ...seats("c", "y")],
+      [...seats("a", "y"), ...seats("c", "x")],
+    ];
+    await put(node, [...before, card("b", 1, "good")]);
+    await expectStatus(node);
+    let isLocked = true;
+    mirror.gate = (pieces) => {
+      const moved = pieces.flatMap(({ entries }) => entries).filter(({ value }) => value?.title.length === 1);
+      const isExchanged = after.every((row) => mirror.rows.get(`${row.board},${row.id}`)?.card.title === row.title);
+      return moved.length > 0 && !isExchanged && (isLocked || moved.length < after.length) && 400;
+    };
+    await put(node, [...after, card("b", 1, "bad")]);
+    await expectStatus(node, { pending: 3, failing: 3 });
+    isLocked = false;
+    await mirror.expectRows([...after, card("b", 1, "good")]);
+    await expectStatus(node, { pending: 1, failing: 1 });
+  });
+
   test("gets a refused row once it accepts it, and encrypted keys are not stored", async () => {
     const [mirror, fleet, keys] = [new Mirror(), memoryFleet(), [createKey()]];
     const table = defineTable({ ...SHAPE, wrap: (type) => sealed(type, keys) });

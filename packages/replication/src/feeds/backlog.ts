@@ -31,6 +31,8 @@ export interface Pending {
   isAlone: boolean;
   /** Whether it exceeded one call when it was last read. */
   isLarge?: boolean;
+  /** Whether the sink gave no answer when the group last failed. */
+  isSilent?: boolean;
   /** The tags of the notes that the last delivery has left for the next. */
   postponed?: ReadonlySet<string>;
   stamp?: Stamp | undefined;
@@ -140,6 +142,17 @@ export class Backlog {
     pending.isAlone = false;
     this.suspects.delete(pending);
     return true;
+  }
+
+  /** Takes failed groups without counting an attempt. The result returns them, and makes those due that the sink has accepted. */
+  borrow(groups: readonly Pending[]): (accepted: ReadonlySet<Pending>) => void {
+    for (const pending of groups) this.failed.delete(pending);
+    return (accepted) => {
+      for (const pending of groups) {
+        if (accepted.has(pending)) pending.retryAt = pending.rowsRetryAt = 0;
+        this.#retry(pending, pending.retryAt);
+      }
+    };
   }
 
   done(pending: Pending): void {

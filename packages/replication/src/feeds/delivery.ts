@@ -5,10 +5,12 @@ import { Backlog, type Pending } from "./backlog.ts";
 import { BatchReader, type Reading } from "./batch-reader.ts";
 import type { Caller, CallerEnvironment } from "./caller.ts";
 import type { Captured } from "./capture.ts";
+import { type JointRetryEnvironment, retryJointly } from "./joint-retry.ts";
 import { Lanes } from "./lanes.ts";
 import type { Ledger } from "./ledger.ts";
 import { Pruner } from "./pruner.ts";
 import { DELIVERED, type FeedRecord, type Rest, type UserNote, doubtOf, foldNotes, removal } from "./records.ts";
+import { kindOf } from "./sink-failure.ts";
 import type { UserRecord } from "./source.ts";
 import { Transfer, stampOf } from "./transfer.ts";
 import { UserNotes, isFolded } from "./user-notes.ts";
@@ -34,6 +36,7 @@ export class Delivery {
   readonly #environment: DeliveryEnvironment;
   readonly #notes: UserNotes;
   readonly #lanes: Lanes;
+  readonly #joint: JointRetryEnvironment;
 
   constructor(environment: DeliveryEnvironment) {
     this.#environment = environment;
@@ -41,6 +44,12 @@ export class Delivery {
     this.pruner = new Pruner(environment, this.backlog);
     this.#reader = new BatchReader(environment, this.backlog);
     this.#notes = new UserNotes(name, ledger);
+    this.#joint = {
+      ...environment,
+      backlog: this.backlog,
+      committed: (keys) => this.#committed(keys),
+      doubt: (keys) => this.#doubt(keys),
+    };
     this.#lanes = new Lanes({
       backlog: this.backlog,
       batchSize: sink.batchSize,
@@ -80,6 +89,7 @@ export class Delivery {
       await this.pruner.protect(pending, error);
       this.#fail([pending], error, true);
     }
+    if (batch.length === 1) await retryJointly(this.#joint, batch[0] as Pending);
     return hasSucceeded;
   }
 
@@ -109,6 +119,7 @@ export class Delivery {
     const { caller, ended } = this.#environment;
     for (const pending of groups) {
       pending.successes = [pending.successes?.[0] ?? caller.successes, caller.successes];
+      pending.isSilent = kindOf(error) === "silent";
       this.backlog.fail(pending, wasAlone);
     }
     if (!ended.aborted) this.#environment.failed(error, wasAlone ? groups[0]?.key : undefined);
@@ -156,7 +167,10 @@ export class Delivery {
     }
     if (outcome === "complete") return await this.#complete(new Map([[pending, captured]]), 1);
     if (outcome !== "interrupted") await this.#notes.acknowledge([], [key]);
-    if (transfer.refusal !== undefined) this.#environment.failed(transfer.refusal, key);
+    if (transfer.refusal !== undefined) {
+      pending.isSilent = kindOf(transfer.refusal.cause) === "silent";
+      this.#environment.failed(transfer.refusal, key);
+    }
     if (outcome === "refused") this.backlog.keepRefused(pending, transfer.refusal !== undefined);
     // The replacement itself has failed, although no row does.
     else if (outcome === "unswept" && captured.change.keys === undefined) this.backlog.fail(pending, true);
