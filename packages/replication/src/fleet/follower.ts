@@ -61,8 +61,9 @@ export class Follower {
     return this.#groups.size;
   }
 
+  /** The groups that wait to be decoded, or for room in a statement. */
   get loading(): number {
-    return this.#restoring.size;
+    return this.#restoring.size + this.#behind.size;
   }
 
   get isEmpty(): boolean {
