@@ -9,6 +9,7 @@ import {
   formatGroupId,
 } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
+import { confirmedVector } from "./client/protocol/writes/confirmed-runs.ts";
 import { asProvisional } from "./client/rebase/provisional-engine.ts";
 import { type Preview, previews } from "./access/permissions/previews.ts";
 import { NO_EVENT, type Part } from "./client/rebase/write-note.ts";
@@ -65,6 +66,12 @@ export function markBlind(replica: Replica<unknown, unknown>): void {
   const engine = asProvisional(Replica.host(replica).engine());
   engine?.settleType();
   if (engine?.isJudged && engine.issued) engine.noted(engine.issued, { isBlind: true });
+}
+
+/** Whether a client's copy of a group consists only of its own writes that no server has confirmed. */
+export function isAllUnconfirmed(replica: Replica<unknown, unknown>): boolean {
+  const engine = asProvisional(Replica.host(replica).engine());
+  return engine !== undefined && confirmedVector(engine).total() === 0;
 }
 
 /** Whether a replica's node writes under an actor. */

@@ -1,15 +1,24 @@
 // Keeps one document of an application and one group in step, from a provider's `connect` to its `disconnect`.
 import { type AnyCrdtType, tooOld } from "@coppice/crdt";
 import { type BaseNode, ReplicationError } from "@coppice/replication";
-import { internalsOf, lastUserOf, markBlind, subdocumentId } from "@coppice/replication/internal";
+import { internalsOf, isAllUnconfirmed, lastUserOf, markBlind, subdocumentId } from "@coppice/replication/internal";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { backoffMs, onAbort, pause } from "@coppice/storage/basics";
 import * as Y from "yjs";
 import type { YjsReplica } from "./awareness.ts";
 import { Mirror, type MirrorEnvironment } from "./mirror.ts";
 import { noteFirstContent } from "./moved-subdocuments.ts";
-import { createSubdocuments, isCreatedHere, isSuccessor, originOf, recordOrigin } from "./subdocuments.ts";
-import { type Template, blankUpdate, difference, initialUpdate, isBlank, isEmpty, wouldChange } from "./updates.ts";
+import { createSubdocuments, hasCreation, isCreatedHere, isSuccessor, originOf, recordOrigin } from "./subdocuments.ts";
+import {
+  type Template,
+  blankUpdate,
+  difference,
+  hasBlankUpdate,
+  initialUpdate,
+  isBlank,
+  isEmpty,
+  wouldChange,
+} from "./updates.ts";
 
 /**
  * What happens to edits. Only `write` saves them. `loading`: the stored copy has not been read yet. `read`, `none`: the
@@ -185,13 +194,14 @@ export class DocumentLink {
   }
 
   #push(mirror: Mirror, update: Uint8Array): void {
-    const { node, doc, past } = this.#environment;
+    const { node, doc, past, root, create } = this.#environment;
     const { template } = past;
+    const createsSubdocument = root !== undefined && create === true && isEmpty(mirror.live) && !hasBlankUpdate(doc);
     const isBlind = template !== undefined && !this.isSynced && isEmpty(mirror.live);
     if (isBlank(mirror.live)) noteFirstContent(node, this.id, doc);
     past.template = undefined;
     past.hasPushed = true;
-    mirror.push(update);
+    mirror.push(createsSubdocument ? Y.mergeUpdates([update, blankUpdate()]) : update);
     if (isBlind && this.#opened !== undefined) markBlind(this.#opened);
     this.#recordOrigin();
     if (template !== undefined) createSubdocuments(doc, template);
@@ -432,10 +442,12 @@ export class DocumentLink {
   #modeOf(replica: YjsReplica, { live, required }: Mirror): ProviderMode {
     const { doc, past, version, initialContent, create } = this.#environment;
     past.hasContent ||=
+      this.#environment.root === undefined ||
       this.isSynced ||
       replica.status.isCompared ||
       (isCreatedHere(doc) && !isSuccessor(doc)) ||
-      (past.hasPushed !== true && !isEmpty(live));
+      // An earlier run may have stored edits of a subdocument that it has never downloaded.
+      (past.hasPushed !== true && !isEmpty(live) && (hasCreation(live, doc) || !isAllUnconfirmed(replica)));
     if (required > version) return "outdated";
     this.#isKnown ||= this.isSynced || !isEmpty(live) || replica.status.isCompared;
     if (create === false && !this.#isKnown) return this.#hasWaited ? "unavailable" : "loading";

@@ -375,6 +375,31 @@ describe("subdocuments", () => {
     expect([page.doc.getText("body").toJSON(), ...modes]).toEqual(["aa", "loading", "unavailable", "write"]);
   });
 
+  it("stay unavailable after an edit was stored, unlike one that was created offline", { tags: "deep" }, async () => {
+    await using office = await Office.start();
+    const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
+    const { guid } = addPage(ann.doc, "a");
+    await expect.poll(() => pageOf(bob.doc) && office.server.group([...NOTE, "~subdocument", guid])?.events).toBe(1);
+    await office.unplug("bob");
+    const missing = bob.provider.subdocument(pageOf(bob.doc) as Y.Doc);
+    await expect.poll(() => missing.mode).toBe("unavailable");
+    missing.doc.getMap("meta").set("openedAt", 1);
+    const original = new Y.Doc();
+    original.getText("body").insert(0, "copied");
+    const copy = bob.provider.subdocument(bob.doc.getMap("pages").set("copy", new Y.Doc()));
+    Y.applyUpdate(copy.doc, Y.encodeStateAsUpdate(original));
+    await copy.doc.whenLoaded;
+    bob.provider.destroy();
+
+    const { doc, provider } = await office.edit("bob");
+    await doc.whenLoaded;
+    const pages = ["home", "copy"].map((name) => provider.subdocument(doc.getMap("pages").get(name) as Y.Doc));
+    await expect.poll(() => pages.map(({ mode }) => mode)).toEqual(["unavailable", "write"]);
+    await Promise.all([office.plug("bob"), ...pages.map((page) => page.doc.whenLoaded)]);
+    expect(pages.map((page) => page.doc.getText("body").toJSON())).toEqual(["a", "copied"]);
+    expect(pages[0]?.doc.getMap("meta").toJSON()).toEqual({ openedAt: 1 });
+  });
+
   it("are unavailable on a partial member without peers", { tags: "deep" }, async () => {
     const network = createMemoryNetwork();
     await using desktop = await createNode({ transport: network.transport("desktop") });

@@ -1,7 +1,7 @@
 // Finds the subdocuments of a document that are in use, at any depth.
 import { isRestoredEpoch } from "@coppice/replication/internal";
 import * as Y from "yjs";
-import { type Template, blankUpdate, isEmpty } from "./updates.ts";
+import { type Template, blankUpdate, hasBlankUpdate, isEmpty } from "./updates.ts";
 
 interface SubdocumentChange {
   readonly added: ReadonlySet<Y.Doc>;
@@ -85,6 +85,11 @@ export function parentOf({ _item: item }: Y.Doc): Y.Doc | undefined {
 /** Whether this instance of its parent has inserted a subdocument. */
 export function isCreatedHere(doc: Y.Doc): boolean {
   return fromTemplates.has(doc) || (doc._item !== null && doc._item.id.client === parentOf(doc)?.clientID);
+}
+
+/** Whether a stored copy of a subdocument includes its creation. Up to 0.4.0, only the id of its first writer shows that. */
+export function hasCreation(stored: Y.Doc, { _item: item }: Y.Doc): boolean {
+  return hasBlankUpdate(stored) || (item !== null && stored.store.clients.has(item.id.client));
 }
 
 /** Creates the subdocuments that initial content has inserted, so that they do not count as missing. */

@@ -12,6 +12,12 @@ export function isBlank({ store }: Y.Doc): boolean {
   return true;
 }
 
+/** Whether a document includes a {@link blankUpdate}. */
+export function hasBlankUpdate({ store }: Y.Doc): boolean {
+  for (const structs of store.clients.values()) if (structs.length === 1 && structs[0] instanceof Y.GC) return true;
+  return false;
+}
+
 /** What `from` has beyond the state vector of `to`, and all its deletions. */
 export function difference(from: Y.Doc, to: Y.Doc): Uint8Array {
   return Y.encodeStateAsUpdate(from, Y.encodeStateVector(to));
