@@ -130,7 +130,7 @@ test("a write does not wait for the response to the reads beside it", async () =
 function slowClient(batch: boolean, respond: (signal: AbortSignal) => Promise<Response>) {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
   onTestFinished(() => void vi.useRealTimers());
-  const attempts = vi.fn(respond);
+  const attempts = vi.fn<typeof respond>(respond);
   const send: Fetch = async (url, { signal }) => (url.endsWith("/ready") ? new Response("") : await attempts(signal));
   return { attempts, client: createHttpClient({ urls: ["http://node.invalid"], token: "t", batch, fetch: send }) };
 }
