@@ -81,7 +81,8 @@ export const LAYERS = {
     "index.ts": ["*"],
   },
   server: {
-    ". admission auth automerge feeds sealed tabs": [],
+    ". admission attachments auth automerge feeds sealed tabs": [],
+    react: ["attachments"],
     members: ["auth"],
     doctor: ["members"],
     "http/server": ["auth", "members", "http/api.ts"],
@@ -96,6 +97,6 @@ export const LAYERS = {
     "migration relay": ["daemon"],
     cli: ["migration", "relay", "http-client"],
     // Entry points that only export from the packages below.
-    "index.ts collections level libp2p libp2p-own lmdb postgres react registry s3 sqlite testing websocket": [],
+    "index.ts collections level libp2p libp2p-own lmdb postgres registry s3 sqlite testing websocket": [],
   },
 };

@@ -1,5 +1,6 @@
 // How far the writes of a node have come, for a page to show.
-import { encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
+import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
+import { selectionOf } from "../core/directory/selections.ts";
 import { checkFunction } from "../error.ts";
 import { type Layered, isLayered } from "../replica/layer.ts";
 import { Replica } from "../replica/replica.ts";
@@ -34,8 +35,8 @@ export interface SaveStateStore {
 }
 
 /**
- * Returns the save state of a group, a table, or all groups of a node. It covers earlier runs and other tabs, and
- * treats a write as unsent if that is uncertain. Throws `CLOSED`.
+ * Returns the save state of a group, a table, or all groups of a node. With `below`, it covers only the groups at or below
+ * that id. It covers earlier runs and other tabs, and treats a write as unsent if that is uncertain. Throws `CLOSED`.
  *
  * @example
  * ```ts
@@ -52,8 +53,11 @@ export interface SaveStateStore {
  * await node.close();
  * ```
  */
-export function saveState(of: BaseNode | Replica<unknown, unknown> | Layered): SaveStateStore {
-  const [role, covers] = scopeOf(of);
+export function saveState(of: BaseNode | Replica<unknown, unknown> | Layered, below?: GroupId): SaveStateStore {
+  const [role, isOwn] = scopeOf(of);
+  // A function such as `map` passes an index here.
+  const within = typeof below === "string" || Array.isArray(below) ? selectionOf(below) : "";
+  const covers = (key: string): boolean => isOwn(key) && key.startsWith(within);
   let state: SaveState | undefined;
   const getSnapshot = (): SaveState => {
     const next = stateOf(saveFacts(role), covers);

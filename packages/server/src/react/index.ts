@@ -1,6 +1,7 @@
 /**
- * React hooks for clients, tables, replicas and presence.
+ * React hooks for clients, tables, replicas, presence and attachments.
  *
  * @module
  */
 export * from "@coppice/collections/react";
+export { type AttachmentState, type UseAttachmentOptions, useAttachment } from "./use-attachment.ts";

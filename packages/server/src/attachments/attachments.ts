@@ -1,0 +1,283 @@
+// The public class `Attachments`.
+/// <reference lib="esnext.disposable" preserve="true" />
+import "@coppice/storage/dispose-symbols";
+import type { AnyCrdtType } from "@coppice/crdt";
+import type { BaseNode } from "@coppice/replication";
+import { type GroupId, encodeGroupId } from "@coppice/storage";
+import { checkAborted, checkNames, onAbort } from "@coppice/storage/basics";
+import { Background } from "./background.ts";
+import { hasCode, ignoring } from "./error.ts";
+import { FileGroups, type PartName, attachmentTypes } from "./file-groups.ts";
+import { type ListedAttachment, deleteFile, listFiles, record } from "./file-index.ts";
+import { LocalCopies } from "./local-copies.ts";
+import {
+  ATTACHMENT_BYTES_MAX,
+  type AttachmentRef,
+  TEXT_LENGTH_MAX,
+  checkFields,
+  checkSize,
+  isText,
+  passiveType,
+} from "./reference.ts";
+import { type AttachmentStatus, statusOf } from "./status.ts";
+import { type TransferOptions, readRange, writeFile } from "./transfer.ts";
+
+/** Options of {@link openAttachments}. */
+export interface AttachmentsOptions {
+  /** Wraps the type of each group, such as `(type) => sealed(type, keys)`. Every device needs the same. */
+  readonly wrap?: (type: AnyCrdtType) => AnyCrdtType;
+  /** The size of the largest file that this device stores or reads, in bytes. Default and maximum 1 GiB. */
+  readonly bytesMax?: number;
+}
+
+/** Options of {@link Attachments.put}. */
+export interface PutOptions extends TransferOptions {
+  /** The name in the reference. Default: the name of a `File`, or an empty string. */
+  readonly name?: string | undefined;
+  /** Whether to {@link Attachments.keep} the file. Default false. */
+  readonly keep?: boolean | undefined;
+}
+
+/** Options of {@link Attachments.read}. */
+export interface ReadOptions extends Pick<TransferOptions, "signal"> {
+  /** The offset of the first byte. Default 0. */
+  readonly start?: number | undefined;
+  /** The offset after the last byte. Default and maximum: the size. */
+  readonly end?: number | undefined;
+}
+
+const SIGNAL = { signal: true } as const;
+const TRANSFER = { signal: true, onProgress: true } as const;
+
+/**
+ * Opens the files below an id (*preview*). The permissions, budgets and policies of that id apply to them. Open it at each start:
+ * it finishes deletions, and frees the space of files that have been uploaded.
+ *
+ * @example
+ * ```ts
+ * import { createNode } from "coppice";
+ * import { attachmentTypes, openAttachments } from "coppice/attachments";
+ *
+ * await using node = await createNode({ types: attachmentTypes });
+ * const files = await openAttachments(node, ["files", "ann"]);
+ * const ref = await files.put(new File(["Hello"], "hello.txt", { type: "text/plain" }));
+ * console.log(await (await files.blob(ref)).text()); // Hello
+ * ```
+ */
+export async function openAttachments(
+  node: BaseNode,
+  prefix: GroupId,
+  options: AttachmentsOptions = {},
+): Promise<Attachments> {
+  checkNames("openAttachments", options, { wrap: true, bytesMax: true });
+  const { wrap = (type: AnyCrdtType) => type, bytesMax = ATTACHMENT_BYTES_MAX } = options;
+  if (!Array.isArray(prefix) || prefix.length === 0)
+    throw new TypeError('the prefix of openAttachments is a tuple, such as ["photos", "ann"]');
+  if (!(bytesMax >= 0 && bytesMax <= ATTACHMENT_BYTES_MAX))
+    throw new RangeError(`bytesMax must be a number from 0 to ${ATTACHMENT_BYTES_MAX}`);
+  const types = attachmentTypes.map((type) => (typeof wrap === "function" ? wrap(type) : undefined));
+  if (types.some((type) => typeof type?.create !== "function"))
+    throw new TypeError("wrap is a function that returns a type, such as (type) => sealed(type, keys)");
+  // The longest id must be valid too. Nothing pins it, and only a node that selects its groups accepts the call.
+  const unpinned = [...prefix, crypto.randomUUID(), "manifest" satisfies PartName];
+  encodeGroupId(unpinned);
+  const isPartial = await node.unpin(unpinned).then(() => true, ignoring("INVALID_OPTIONS"));
+  return new Attachments(new FileGroups(node, [...prefix], types as AnyCrdtType[], isPartial === true), bytesMax);
+}
+
+/**
+ * The files below one id; the result of {@link openAttachments}. Each method that takes a reference rejects with
+ * `INVALID_REFERENCE` for a malformed one, and as `node.open` does.
+ */
+export class Attachments implements Disposable {
+  readonly #groups: FileGroups;
+  readonly #copies: LocalCopies;
+  readonly #background: Background;
+  readonly #bytesMax: number;
+
+  /** @internal */
+  constructor(groups: FileGroups, bytesMax: number) {
+    this.#groups = groups;
+    this.#bytesMax = bytesMax;
+    this.#copies = new LocalCopies(groups);
+    this.#background = new Background(groups, this.#copies);
+  }
+
+  /** The tag keeps Vue from wrapping this object in a proxy, which cannot reach private members. */
+  get [Symbol.toStringTag](): string {
+    return "Attachments";
+  }
+
+  /**
+   * Stores a file on this device, also offline, and resolves to its reference. The upload follows in the background. Rejects with
+   * `ATTACHMENT_TOO_LARGE`, and as a write does. After a failure or an abort it deletes what it has stored, if it can.
+   */
+  async put(blob: Blob, options: PutOptions = {}): Promise<AttachmentRef> {
+    checkNames("put", options, { ...TRANSFER, name: true, keep: true });
+    if (typeof blob?.slice !== "function" || typeof blob.arrayBuffer !== "function")
+      throw new TypeError("put takes a Blob or a File; use new Blob([bytes]), or openAsBlob of node:fs");
+    const { signal, keep = false, name = (blob as Partial<File>).name ?? "" } = options;
+    if (!isText(name) || !isText(blob.type))
+      throw new TypeError(`the name and the type of a file are texts of at most ${TEXT_LENGTH_MAX} characters`);
+    checkSize(blob.size, this.#bytesMax);
+    checkAborted(signal);
+    const groups = this.#groups;
+    const file = { id: crypto.randomUUID(), size: blob.size, type: blob.type, name: name.toWellFormed() };
+    const hash = await this.#store(file, blob, options);
+    if (keep && groups.isPartial) await groups.node.pin(groups.fileId(file.id));
+    this.#background.follow(file.id, file.size);
+    return { ...file, hash };
+  }
+
+  async #store(file: Omit<AttachmentRef, "hash">, blob: Blob, options: TransferOptions): Promise<string> {
+    const groups = this.#groups;
+    using _ = this.#copies.use(file.id);
+    const entry = { ...file, hash: "", createdAt: Date.now(), state: "unfinished" } as const;
+    const opening = groups.openIndex(options.signal);
+    const recorded = opening.then((index) => record(index, entry));
+    try {
+      const hash = await writeFile(groups, file.id, blob, recorded, options);
+      await record(await opening, { ...entry, hash });
+      return hash;
+    } catch (error) {
+      // If the deletion fails too, the file stays in the list.
+      await recorded.then(() => deleteFile(groups, file.id, 0)).catch(() => {});
+      throw error;
+    } finally {
+      (await opening.catch(() => undefined))?.close();
+    }
+  }
+
+  /**
+   * Resolves to a whole file, and waits for the parts that have not arrived. Its type is that of the reference, or
+   * `application/octet-stream` if a browser could run a script in that. Rejects as {@link read} does.
+   */
+  async blob(ref: AttachmentRef, options: TransferOptions = {}): Promise<File> {
+    checkNames("blob", options, TRANSFER);
+    const parts: Blob[] = [];
+    // A browser may move a Blob to its disk.
+    await this.#readAll(ref, options, (bytes) => parts.push(new Blob([bytes])));
+    return new File(parts, ref.name, { type: passiveType(ref.type) });
+  }
+
+  async #readAll(
+    ref: AttachmentRef,
+    { signal, onProgress }: TransferOptions,
+    take?: (bytes: Uint8Array<ArrayBuffer>) => unknown,
+  ): Promise<void> {
+    let doneBytes = 0;
+    for await (const bytes of this.read(ref, { signal })) {
+      take?.(bytes);
+      onProgress?.({ doneBytes: (doneBytes += bytes.length), totalBytes: ref.size });
+    }
+  }
+
+  /**
+   * Yields the bytes of a file, or of a range, and fetches only the parts that hold them. It waits for a part that has not
+   * arrived. Rejects with `ATTACHMENT_DAMAGED`, `ATTACHMENT_TOO_LARGE`, `UNKNOWN_MANIFEST`, or `GROUP_DELETED` for a deleted file.
+   */
+  async *read(ref: AttachmentRef, options: ReadOptions = {}): AsyncGenerator<Uint8Array<ArrayBuffer>> {
+    checkNames("read", options, { signal: true, start: true, end: true });
+    this.#check(ref);
+    const { signal, start = 0, end = ref.size } = options;
+    if (![start, end].every((offset) => Number.isSafeInteger(offset) && offset >= 0))
+      throw new RangeError("start and end must be integers of at least 0");
+    checkAborted(signal);
+    const reading = new AbortController();
+    const stop = onAbort(signal, () => reading.abort(signal?.reason));
+    // The parts of an interrupted read stay, so that the next one continues.
+    let releases = true;
+    try {
+      using _ = this.#copies.use(ref.id);
+      yield* readRange(this.#groups, ref, start, Math.min(end, ref.size), reading.signal);
+    } catch (error) {
+      releases = hasCode(error, "ATTACHMENT_DAMAGED");
+      throw error;
+    } finally {
+      stop();
+      reading.abort();
+      if (releases) await this.#copies.release(ref.id).catch(() => {});
+    }
+  }
+
+  /** Resolves to where a file is, as far as this device can tell. On a device that lacks the file, it fetches up to two parts. */
+  async status(ref: AttachmentRef, options: Pick<TransferOptions, "signal"> = {}): Promise<AttachmentStatus> {
+    checkNames("status", options, SIGNAL);
+    this.#check(ref, ATTACHMENT_BYTES_MAX);
+    const isNew = this.#groups.held(ref.id).length === 0;
+    const status = await statusOf(this.#groups, ref, options.signal);
+    if (isNew) await this.#copies.release(ref.id).catch(() => {});
+    return status;
+  }
+
+  /**
+   * Resolves once another node has confirmed all that this device has written of a file. Offline, it waits. Rejects with
+   * `WRITE_REFUSED` and the reason if the server refuses a part, and with `GROUP_DELETED`.
+   */
+  async uploaded(ref: AttachmentRef, options: TransferOptions = {}): Promise<void> {
+    checkNames("uploaded", options, TRANSFER);
+    this.#check(ref, ATTACHMENT_BYTES_MAX);
+    await this.#copies.whenConfirmed(ref.id, ref.size, options);
+    this.#background.follow(ref.id, ref.size);
+  }
+
+  /**
+   * Keeps a file on this device until {@link evict}, and resolves once all of it is stored there. After an abort or a restart,
+   * the download continues in the background. Rejects as {@link read} does.
+   */
+  async keep(ref: AttachmentRef, options: TransferOptions = {}): Promise<void> {
+    checkNames("keep", options, TRANSFER);
+    this.#check(ref);
+    const { node, isPartial } = this.#groups;
+    const fileId = this.#groups.fileId(ref.id);
+    if (isPartial) await node.pin(fileId);
+    try {
+      await this.#readAll(ref, options);
+    } catch (error) {
+      if (isPartial && hasCode(error, "GROUP_DELETED", "FORBIDDEN")) await node.unpin(fileId);
+      throw error;
+    }
+    await node.sync(options.signal && { signal: options.signal });
+  }
+
+  /**
+   * Removes this device's copy of a file, which is fetched again when it is read. Rejects with `NOT_REPLICATED` if that may be
+   * the only copy, and with `INVALID_OPTIONS` on a node that replicates everything.
+   */
+  async evict(ref: AttachmentRef, options: Pick<TransferOptions, "signal"> = {}): Promise<void> {
+    checkNames("evict", options, SIGNAL);
+    checkFields(ref, ["id"]);
+    await this.#copies.evict(ref.id, options.signal);
+  }
+
+  /**
+   * Permanently deletes a file on every node. It takes a reference, or an item of {@link list}. Offline, the deletion finishes
+   * at the next connection. A client needs the access level `delete` (`FORBIDDEN`).
+   */
+  async delete(ref: Pick<AttachmentRef, "id" | "size">, options: Pick<TransferOptions, "signal"> = {}): Promise<void> {
+    checkNames("delete", options, SIGNAL);
+    checkFields(ref, ["id", "size"]);
+    checkSize(ref.size, ATTACHMENT_BYTES_MAX);
+    await deleteFile(this.#groups, ref.id, ref.size, options.signal);
+  }
+
+  /** Resolves to all files below the id, the oldest first, without fetching them. Offline, it lists what this device knows. */
+  async list(options: Pick<TransferOptions, "signal"> = {}): Promise<ListedAttachment[]> {
+    checkNames("list", options, SIGNAL);
+    return await listFiles(this.#groups, options.signal);
+  }
+
+  #check(ref: AttachmentRef, bytesMax: number = this.#bytesMax): void {
+    checkFields(ref);
+    checkSize(ref.size, bytesMax);
+  }
+
+  /** Stops the work in the background; idempotent. Uploads go on, and calls that are under way finish. */
+  close(): void {
+    this.#background.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+}

@@ -1,0 +1,25 @@
+/** Codes of {@link AttachmentError}; `docs/reference/errors.md` has the remedy for each. */
+export type AttachmentErrorCode = "ATTACHMENT_DAMAGED" | "ATTACHMENT_TOO_LARGE" | "INVALID_REFERENCE" | "UNKNOWN_MANIFEST";
+
+/** An error of an attachment or its reference. Errors of the node keep their classes. */
+export class AttachmentError extends Error {
+  override readonly name = "AttachmentError";
+  readonly code: AttachmentErrorCode;
+
+  constructor(code: AttachmentErrorCode, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
+  return codes.includes((error as { code?: string } | undefined)?.code ?? "");
+}
+
+/** For `catch`: resolves to undefined for an error with one of the codes, and rethrows any other. */
+export function ignoring(...codes: readonly string[]): (error: unknown) => undefined {
+  return (error) => {
+    if (hasCode(error, ...codes)) return undefined;
+    throw error;
+  };
+}

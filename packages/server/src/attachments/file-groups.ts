@@ -1,0 +1,156 @@
+// The groups below one prefix: an index, and for each file a manifest and its parts.
+import "@coppice/storage/dispose-symbols";
+import { type AnyCrdtType, type Value, lwwMap, lwwRegister } from "@coppice/crdt";
+import {
+  type BaseNode,
+  type GroupStatus,
+  type Replica,
+  type ReplicaOf,
+  type SaveState,
+  type SupersededGroup,
+  saveState,
+} from "@coppice/replication";
+import type { GroupId } from "@coppice/storage";
+import { checkAborted } from "@coppice/storage/basics";
+import { countParts } from "./manifest.ts";
+import { isId } from "./reference.ts";
+
+type PartType = ReturnType<typeof lwwRegister<Value>>;
+type IndexType = ReturnType<typeof lwwMap<Value>>;
+export type Tuple = Exclude<GroupId, string>;
+export type Part = ReplicaOf<PartType>;
+export type Index = ReplicaOf<IndexType>;
+
+/** The number of a part, or the manifest. */
+export type PartName = number | "manifest";
+
+/**
+ * The types of the groups that hold attachments. List them in the option `types` of each node. With shared tabs and the
+ * option `wrap`, list `attachmentTypes.map(wrap)`.
+ */
+export const attachmentTypes: readonly AnyCrdtType[] = [lwwRegister(), lwwMap()];
+
+export class FileGroups {
+  readonly node: BaseNode;
+  readonly prefix: Tuple;
+  readonly indexId: Tuple;
+  /** Whether the node holds only the groups that it selects. */
+  readonly isPartial: boolean;
+  readonly #partType: PartType;
+  readonly #indexType: IndexType;
+
+  constructor(node: BaseNode, prefix: Tuple, types: readonly AnyCrdtType[], isPartial: boolean) {
+    this.node = node;
+    this.prefix = prefix;
+    this.indexId = [...prefix, "index"];
+    this.isPartial = isPartial;
+    [this.#partType, this.#indexType] = types as [PartType, IndexType];
+  }
+
+  /** All groups of a file are below this id. */
+  fileId(id: string): Tuple {
+    return [...this.prefix, id];
+  }
+
+  partId(id: string, name: PartName): Tuple {
+    return [...this.prefix, id, name];
+  }
+
+  /** The manifest comes first. */
+  partIds(id: string, size: number): Tuple[] {
+    const parts = Array.from({ length: countParts(size) }, (_, index) => this.partId(id, index));
+    return [this.partId(id, "manifest"), ...parts];
+  }
+
+  /** The file that a group belongs to, if any. */
+  fileOf(group: GroupId): string | undefined {
+    const { prefix } = this;
+    if (typeof group === "string" || group.length !== prefix.length + 2) return undefined;
+    const id = group[prefix.length];
+    return isId(id) && prefix.every((element, at) => element === group[at]) ? id : undefined;
+  }
+
+  open(id: string, name: PartName, signal?: AbortSignal): Promise<Part> {
+    return this.node.open(this.partId(id, name), this.#partType, signal && { signal });
+  }
+
+  /** A device with another key may have written the first entries. */
+  openIndex(signal?: AbortSignal): Promise<Index> {
+    return this.node.open(this.indexId, this.#indexType, { allowLocked: true, ...(signal && { signal }) });
+  }
+
+  /** The groups with content that this device has of one file, or of all. */
+  held(id?: string): GroupStatus[] {
+    const groups = this.node.groups({ within: [id === undefined ? this.prefix : this.fileId(id)] });
+    return [...groups].filter((group) => this.fileOf(group.id) !== undefined && !isVacant(group));
+  }
+
+  isDeleted(id: string): boolean {
+    return this.node.group(this.partId(id, "manifest"))?.phase === "deleted";
+  }
+
+  saveState(below: Tuple): SaveState {
+    return saveState(this.node, below).getSnapshot();
+  }
+
+  /** The states at or below an id that hold refused writes. */
+  async setAside(below: Tuple): Promise<SupersededGroup[]> {
+    const isBelow = ({ id }: SupersededGroup): boolean =>
+      typeof id !== "string" && below.every((element, at) => element === id[at]);
+    return (await this.node.superseded()).filter(isBelow);
+  }
+
+  /** Resolves to the value of a part once it has arrived. A part that was refused is read from its set-aside state. */
+  async read(id: string, name: PartName, signal: AbortSignal | undefined): Promise<unknown> {
+    const partId = this.partId(id, name);
+    const refused = async (): Promise<unknown> => (await this.node.readSuperseded(partId, 1, undefined, this.#partType))?.value;
+    const kept = await refused();
+    if (kept !== undefined) return kept;
+    using part = await this.open(id, name, signal);
+    await until(part, signal, async () => {
+      // It rejects if the server does not serve the group, or if the keys do not fit.
+      await part.synced(signal && { signal });
+      return part.value() !== undefined;
+    });
+    return part.value();
+  }
+}
+
+/** A group that is only open, or only announced. After a kill, the events of a journal are not counted yet. */
+function isVacant({ events, phase, snapshotBytes, journalBytes }: GroupStatus): boolean {
+  return phase === "active" && events + snapshotBytes + journalBytes === 0;
+}
+
+/**
+ * Resolves once `test` is true. It is tried after each change of the replica, and whenever `subscribe` calls back. Rejects with
+ * `CLOSED`, `GROUP_DELETED`, `FORBIDDEN`, or the signal's reason.
+ */
+export async function until(
+  replica: Replica<unknown, unknown>,
+  signal: AbortSignal | undefined,
+  test: () => boolean | Promise<boolean>,
+  subscribe?: (wake: () => void) => () => void,
+): Promise<void> {
+  let wake = (): void => {};
+  const call = (): void => wake();
+  const changes = replica.changes(signal && { signal });
+  const stops = [replica.onDelete(call), replica.onAccess(call), subscribe?.(call)];
+  // The stream also ends when the node closes, or the signal is aborted.
+  void (async () => {
+    for await (const _ of changes) wake();
+    wake();
+  })();
+  try {
+    for (;;) {
+      const woken = new Promise<void>((resolve) => (wake = resolve));
+      checkAborted(signal);
+      // It throws once the group cannot be read.
+      replica.read(() => {});
+      if (await test()) return;
+      await woken;
+    }
+  } finally {
+    for (const stop of stops) stop?.();
+    void changes.return?.();
+  }
+}

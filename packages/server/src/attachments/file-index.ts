@@ -1,0 +1,115 @@
+// The index: one map from the id of each file to its entry. It is written before the first part and cleared after the last,
+// so that every part can be found.
+import "@coppice/storage/dispose-symbols";
+import { ReplicationError } from "@coppice/replication";
+import { checkAborted } from "@coppice/storage/basics";
+import { ignoring } from "./error.ts";
+import type { FileGroups, Index } from "./file-groups.ts";
+import { forEach } from "./in-order.ts";
+import { ATTACHMENT_BYTES_MAX, type AttachmentRef, badField, isId } from "./reference.ts";
+
+/** An item of the result of `list`. A `complete` one is also a reference. */
+export interface ListedAttachment extends AttachmentRef {
+  /** When `put` began, in Unix milliseconds by its device's clock; 0 if only parts of the file were found. */
+  readonly createdAt: number;
+  /**
+   * `complete`: `put` has finished on some device. `unfinished`: it has not, and `hash` is empty. `refused`: this device holds
+   * parts that its server did not accept. `deleting`: `delete` was called, and needs a connection to finish.
+   */
+  readonly state: "complete" | "unfinished" | "refused" | "deleting";
+}
+
+/** A member fetches a part that it lacks before it deletes it, within a time limit. */
+const MEMBER_WIDTH = 2;
+const CLIENT_WIDTH = 64;
+
+/** Any writer can put anything into the index. */
+export function entryOf(index: Index, id: string): ListedAttachment | undefined {
+  const stored = index.read((map) => map.get(id));
+  if (stored === undefined || !isId(id)) return undefined;
+  const { size, type, name, hash, createdAt, isDeleted } = Object(stored) as ListedAttachment & { isDeleted?: true };
+  if (badField(stored, ["size", "type", "name"]) !== undefined || size > ATTACHMENT_BYTES_MAX) return leftOver(id);
+  const isComplete = badField(stored, ["hash"]) === undefined;
+  const state = isDeleted === true ? "deleting" : isComplete ? "complete" : "unfinished";
+  return { id, size, type, name, hash: isComplete ? hash : "", createdAt: Number(createdAt) || 0, state };
+}
+
+function leftOver(id: string): ListedAttachment {
+  return { id, size: 0, type: "", name: "", hash: "", createdAt: 0, state: "unfinished" };
+}
+
+export function record(index: Index, { id, state, ...fields }: ListedAttachment): PromiseLike<unknown> {
+  return index.mutate((map) => map.set(id, state === "deleting" ? { ...fields, isDeleted: true } : fields));
+}
+
+export function entriesOf(index: Index): ListedAttachment[] {
+  return Object.keys(index.value()).flatMap((id) => entryOf(index, id) ?? []);
+}
+
+/** The entries, and the files of which this device has parts although their entry was refused or removed. */
+export async function listFiles(groups: FileGroups, signal: AbortSignal | undefined): Promise<ListedAttachment[]> {
+  using index = await openSynced(groups, signal);
+  const found = new Map((index ? entriesOf(index) : []).map((entry) => [entry.id, entry]));
+  for (const group of groups.held()) {
+    const id = groups.fileOf(group.id) as string;
+    if (!found.has(id) && group.events > 0) found.set(id, leftOver(id));
+  }
+  for (const state of await groups.setAside(groups.prefix)) {
+    const id = groups.fileOf(state.id);
+    if (id !== undefined) found.set(id, { ...(found.get(id) ?? leftOver(id)), state: "refused" });
+  }
+  return [...found.values()].sort((a, b) => a.createdAt - b.createdAt || (a.id < b.id ? -1 : 1));
+}
+
+/** Undefined if the user may not read the index, but has refused files to deal with. */
+async function openSynced(groups: FileGroups, signal: AbortSignal | undefined): Promise<Index | undefined> {
+  let index: Index | undefined;
+  try {
+    index = await groups.openIndex(signal);
+    await index.synced(signal && { signal });
+    return index;
+  } catch (error) {
+    index?.close();
+    if ((await groups.setAside(groups.prefix)).length === 0) throw error;
+    return ignoring("FORBIDDEN")(error);
+  }
+}
+
+/** Deletes a file as far as that is possible now. Its entry stays as `deleting` until no part can be left. */
+export async function deleteFile(groups: FileGroups, id: string, size: number, signal?: AbortSignal): Promise<void> {
+  using index = await openSynced(groups, signal);
+  const entry = index && entryOf(index, id);
+  const wasRefused = await discardRefused(groups, id);
+  if (index === undefined || (index.access ?? "delete") !== "delete") {
+    if (wasRefused && entry === undefined) return;
+    throw new ReplicationError("FORBIDDEN", `deleting the attachment ${id} needs the access level delete`);
+  }
+  const known = { ...(entry ?? leftOver(id)), size: Math.max(entry?.size ?? 0, size) };
+  if (entry?.state !== "deleting") await record(index, { ...known, state: "deleting" });
+  const wasOnline = groups.saveState(groups.indexId).isOnline;
+  const parts = groups.partIds(id, known.size);
+  const { node } = groups;
+  const remove = async (group: (typeof parts)[number] | string): Promise<void> => {
+    checkAborted(signal);
+    // Offline, a client cannot delete a group that it lacks.
+    await node.delete(group, signal && { signal }).catch(wasOnline ? undefined : ignoring("UNKNOWN_GROUP"));
+  };
+  const width = node.login === undefined && groups.isPartial ? MEMBER_WIDTH : CLIENT_WIDTH;
+  await forEach(parts, width, remove);
+  await forEach(groups.held(id), width, (group) => remove(group.id));
+  if (groups.isPartial) await node.unpin(groups.fileId(id));
+  // A node that holds everything needs no peer, unless parts of a complete file have yet to arrive.
+  const lacksNone = known.hash === "" || parts.every((part) => node.group(part) !== undefined);
+  if ((wasOnline && groups.saveState(groups.indexId).isOnline) || (!groups.isPartial && lacksNone))
+    await index.mutate((map) => void map.delete(id));
+}
+
+/** Resolves to whether there was a refused part. The refused entries of the index go with the last such part. */
+async function discardRefused(groups: FileGroups, id: string): Promise<boolean> {
+  const states = await groups.setAside(groups.prefix);
+  const own = states.filter((state) => groups.fileOf(state.id) === id);
+  const isLast = states.every((state) => (groups.fileOf(state.id) ?? id) === id);
+  for (const state of isLast ? [...own, ...(await groups.setAside(groups.indexId))] : own)
+    await groups.node.removeSuperseded(state.id, state.epoch, state.serial);
+  return own.length > 0;
+}
