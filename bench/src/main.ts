@@ -31,6 +31,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["fan-out", "one write to 1 000 and 10 000 watchers beside a bare broadcast: two minutes"],
   ["yjs-writers", "a remote update where up to 4 000 clients have written, beside Yjs: ten seconds"],
   ["sealed", "encrypted groups beside plain ones: half a minute"],
+  ["attachments", "files of clients and paired devices: bytes on the line, memory and disk: ten minutes"],
   ["feeds", "a write with a change feed beside one without, delay and backlog; starts PostgreSQL: two minutes"],
   ["expiry", "three members serve a million expiring keys while one is replaced: five minutes"],
   ["restarts", "outcomes of writes while daemons restart in turn: a minute"],
@@ -45,6 +46,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
 ]);
 
 const HAVE_FIGURES: ReadonlySet<string> = new Set([
+  "attachments",
   "replication",
   "clients",
   "scale",
@@ -57,6 +59,7 @@ const HAVE_FIGURES: ReadonlySet<string> = new Set([
   "fleet",
 ]);
 const HAVE_SECTIONS: ReadonlySet<string> = new Set([
+  "attachments",
   "collections",
   "restarts",
   "stores",
@@ -141,7 +144,7 @@ if (unknown.length > 0) {
     const args = [
       ...(HAVE_FIGURES.has(name) && values.json !== undefined ? ["--json", values.json] : []),
       ...(name === "traces" && values.traces !== undefined ? ["--traces", values.traces] : []),
-      ...(["peers", "ageing", "editors"].includes(name) && values.systems !== undefined
+      ...(["peers", "ageing", "editors", "attachments"].includes(name) && values.systems !== undefined
         ? ["--systems", values.systems]
         : []),
       ...(HAVE_SECTIONS.has(name) ? (values.only?.split(",") ?? []) : []),
