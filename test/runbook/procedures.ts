@@ -9,7 +9,7 @@ import { listGroups, untilEqual } from "./comparison.ts";
 import { HANG_MS, isDraining, request } from "./endpoint.ts";
 import type { Contents, Ledger, Loss, Write } from "./ledger.ts";
 import type { Machine } from "./machine.ts";
-import type { Transcript } from "./transcript.ts";
+import { Transcript } from "./transcript.ts";
 import type { Writer } from "./writer.ts";
 
 export interface Scene {
@@ -61,10 +61,10 @@ export const PROCEDURES: readonly Procedure[] = [
     variant: "manual backup",
     perform: (scene) => loseAll(scene, "backup /var/lib/coppice-backups/manual.coppice"),
   },
-  { section: "Replacing a running member", variant: "busy", isAlone: true, perform: replaceMember },
+  { section: "Replacing a member", variant: "busy", isAlone: true, perform: replaceMember },
   // Without new writes, nothing but the drain's own questions tells the old member that the new one is behind.
   {
-    section: "Replacing a running member",
+    section: "Replacing a member",
     variant: "idle",
     isAlone: true,
     perform: (scene) => scene.writer.avoiding("oslo", () => replaceMember(scene)),
@@ -174,7 +174,12 @@ async function loseMember(scene: Scene): Promise<Loss> {
   await scene.berlin.loseDisk();
   const mayLose = heldOnlyBy("berlin");
   await scene.oslo.untilMetric("coppice_members_missing 1");
-  await passInvite(scene);
+  await scene.page.typeRest();
+  const page = new Transcript("Replacing a member", { oslo: scene.oslo, berlin: scene.berlin });
+  await passInvite({ ...scene, page });
+  await page.typeThrough("systemctl start");
+  page.skipThrough("members remove");
+  await page.typeRest();
   return { mayLose };
 }
 

@@ -26,11 +26,16 @@ export class Transcript {
 
   /** Types up to and including the next command that contains `text`, and returns its output. */
   async typeThrough(text: string): Promise<string> {
+    let output = "";
+    for (const example of this.skipThrough(text)) output = await this.#type(example);
+    return output;
+  }
+
+  /** Leaves out the commands up to and including the next that contains `text`, and returns them. */
+  skipThrough(text: string): string[] {
     const last = this.#left.findIndex((example) => example.slice(0, example.indexOf("\n")).includes(text));
     if (last < 0) throw new Error(`the section has no further command with "${text}"`);
-    let output = "";
-    for (const example of this.#left.splice(0, last + 1)) output = await this.#type(example);
-    return output;
+    return this.#left.splice(0, last + 1);
   }
 
   async typeRest(): Promise<void> {
