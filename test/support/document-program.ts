@@ -18,7 +18,6 @@ export const PROGRAM_PAGES: readonly string[] = [
   "guides/tables.md",
   "reference/files.md",
   "guides/maps.md",
-  "guides/documents.md",
   "guides/editors.md",
   "guides/storage.md",
   "reference/nodes.md",
