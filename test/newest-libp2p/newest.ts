@@ -7,11 +7,11 @@ export const NEWEST: string = process.env["COPPICE_NEWEST_LIBP2P"] ?? "";
 
 export const ROOT: string = join(import.meta.dirname, "../..");
 
-const examples = await runnableFilesOf("docs/guides/peer-apps.md");
+const examples = await runnableFilesOf("docs/guides/own-libp2p.md");
 
-/** As JavaScript, the example of docs/guides/peer-apps.md that mentions a package. */
+/** As JavaScript, the example of docs/guides/own-libp2p.md that mentions a package. */
 export function exampleWith(name: string): string {
   const code = [...examples.values()].find((block) => block.includes(`"${name}"`));
-  if (code === undefined) throw new Error(`docs/guides/peer-apps.md has no example with ${name}`);
+  if (code === undefined) throw new Error(`docs/guides/own-libp2p.md has no example with ${name}`);
   return code;
 }

@@ -19,7 +19,7 @@ test.skipIf(isMissing)("the tests of a lent node pass", { timeout: 400_000 }, as
   expect(Number(/Tests\s+(\d+) passed/.exec(stdout)?.[1])).toBeGreaterThan(30);
 });
 
-test.skipIf(isMissing)("the example of docs/guides/peer-apps.md joins a daemon and replicates", async () => {
+test.skipIf(isMissing)("the example of docs/guides/own-libp2p.md joins a daemon and replicates", async () => {
   const daemon = await Daemon.start(await temporaryDirectory());
   await coppice(["add", "notes/a", "4", "--data", daemon.data]);
   const { out } = await coppice(["invite", "--data", daemon.data]);

@@ -1,4 +1,4 @@
-// The WebRTC example of docs/guides/peer-apps.md in two Chromium browsers, each behind its own router. No packet can leave the lab.
+// The WebRTC example of docs/guides/own-libp2p.md in two Chromium browsers, each behind its own router. No packet can leave the lab.
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
