@@ -10,7 +10,8 @@ const entryPoints = Object.keys((JSON.parse(read("package.json")) as { exports: 
 // A released entry point can never be removed. Only the number of public ones may grow.
 test("the manual lists every entry point, and the internal ones do not grow", () => {
   const documented = read("docs/reference/api/README.md").match(/(?<=^\| \[)coppice[^\]]*/gm) ?? [];
-  const internal = read("docs/reference/entry-points.md").match(/(?<=`)coppice\/[^`]+/g) ?? [];
+  const [, table = ""] = read("docs/reference/runtimes.md").split("## Entry points");
+  const internal = table.match(/(?<=`)coppice\/[^`]+/g) ?? [];
   expect(entryPoints.toSorted()).toEqual([...documented, ...internal].toSorted());
   expect(internal).toHaveLength(29);
 });
