@@ -1,4 +1,4 @@
-// The relay's side of circuit relay v2: reservations and circuits. docs/internals/decisions.md says why it is not the library's.
+// The relay's side of circuit relay v2: reservations and circuits. ../DECISIONS.md says why it is not the library's.
 import { abortable } from "@coppice/storage/basics";
 import type { Connection, PrivateKey, Stream } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
