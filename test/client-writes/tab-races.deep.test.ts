@@ -300,6 +300,9 @@ it("a tab writes to a partition that was created again and is empty", () =>
     expect(rowsOf(site.server)).toEqual(["p.y"]);
   }));
 
+// A tab names the owner of its writes only at `renewCredential`, and when it is hidden or frozen. Only the leader reads the
+// source of credentials, so a write in the channel has no order against a change of it. Naming the last reported owner on
+// every write would give the next user's first writes to the former one. The option `user` avoids both mistakes.
 it.for([false, true])("renewCredential divides a tab's writes between two users; a commit is open: %s", (isOpen) =>
   onSite(async (site) => {
     using channels = slowChannels();

@@ -20,10 +20,14 @@ async function run(program: string): Promise<unknown> {
   return JSON.parse((await promisify(execFile)(process.execPath, args, { timeout: 60_000 })).stdout);
 }
 
+// Copies keep their ids also with a server of 0.2.0, because notes and promises depend on them. That release recognizes a
+// copy by digits that the id needs, so it would count the increment twice. A newer server withholds the group from it.
 test("an increment counts once although a restored device runs 0.2.0 again", async () => {
   expect(await run("restored-device.mjs")).toEqual([10, 10, 10]);
 });
 
+// That store keeps its random `id`. A server accepts no states, so a rebase makes events of what its snapshot shows
+// (`remains.ts`). Their ids come from the random id, so a backup cannot add them again.
 test("what a guest has written under 0.2.0 arrives after the sign-up, and is checked", async () => {
   const rows = [
     { id: "desk", n: 0, log: [] },

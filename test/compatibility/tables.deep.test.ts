@@ -48,6 +48,7 @@ interface Imported {
   readonly bad: readonly string[];
 }
 
+// An import cannot wait for a line that shows a format. It presumes more than 0.2.0 only if one batch is the whole file.
 test("generated imports store what 0.2.0 stores, except for lines that it refuses", async () => {
   const seeds = [process.env["SEED"] ?? "1", "400"];
   const released = await run<Imported>("generated", await buildReleased("0.2.0"), ...seeds);

@@ -1,3 +1,6 @@
+// A field that `row` omits stays, as in 0.2.0, unless further calls show that it follows an empty cell; `d1668e8` removed it.
+// One call cannot tell a function that ignores a column from one that omits an empty cell. The further calls repeat side
+// effects, so they are limited to `replace`, and to a cell with the field's name that `row` has read.
 import { createNode } from "@coppice/replication";
 import { expect, test } from "vitest";
 import { z } from "zod";

@@ -330,6 +330,8 @@ describe("an opaque credential that changes between an offline write and the con
     await expect.poll(() => authors).toEqual(["ann"]);
   });
 
+  // Only the server can tell a renewal from another user's credential, so the first one is presented before its successor.
+  // If it is refused, the writes follow the second: holding them would strand the work of programs whose tokens expire.
   test.each(["ann@1", "ann@revoked", "ann@throws"])("sends the write if it only replaces %s", async (first) => {
     await using site = new Site();
     const authors = await serve(site);
@@ -428,6 +430,7 @@ describe.each([
   });
 });
 
+// Such credentials differ at every start, also for one user. Holding their writes back would stop most offline work.
 test("a function with expiring opaque credentials leaves offline writes with the last user", async () => {
   await using site = new Site();
   const there = await (await site.serve()).open(ID, notes);
