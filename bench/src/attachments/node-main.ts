@@ -59,6 +59,13 @@ function liveBytes(): number {
   return heapUsed + arrayBuffers;
 }
 
+/** The pause grows with the collection, which must not starve the transfer. */
+function watchMemory(): void {
+  const startMs = performance.now();
+  peakBytes = Math.max(peakBytes, liveBytes());
+  setTimeout(watchMemory, Math.max(SAMPLE_MS, 2 * (performance.now() - startMs))).unref();
+}
+
 answerCommands({
   async start(start: Start) {
     node = await (start.kind.endsWith("client") ? startClientOrServer(start) : startPaired(start));
@@ -82,6 +89,6 @@ answerCommands({
     await notes.mutate((map) => map.set(key, 1), { ack: { replicas: 1 }, timeoutMs: 120_000 });
     return performance.now() - startMs;
   },
-  watchMemory: () => void setInterval(() => (peakBytes = Math.max(peakBytes, liveBytes())), SAMPLE_MS).unref(),
+  watchMemory,
   peakBytes: () => Math.max(peakBytes, liveBytes()),
 });

@@ -4,6 +4,7 @@ import type { CredentialSource } from "./access/access-options.ts";
 import { prepareClient } from "./client/client-role.ts";
 import { GuestBacklog } from "./client/rebase/guest-backlog.ts";
 import { ProvisionalWrites } from "./client/rebase/provisional-writes.ts";
+import { BY_TIME } from "./core/lifecycle/large-writes.ts";
 import type { CoreRole } from "./core/core-role.ts";
 import type { RoleEnvironment } from "./core/core.ts";
 import { BaseNode } from "./node/base-node.ts";
@@ -91,6 +92,7 @@ function guestRole(environment: RoleEnvironment): CoreRole {
   return {
     unacknowledgedMax: Infinity,
     provisional,
+    largeWrites: BY_TIME,
     changed: (group) => backlog.changed(group),
     committing: ({ changes }) => {
       provisional.sequence.trim(GUEST_PLACES);

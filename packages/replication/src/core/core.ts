@@ -111,7 +111,9 @@ export class Core {
       [actorNode(options.actor(false)), nodeDigits(options.self)],
       () => this.role.confirmed,
     );
-    this.selection = new OwnSelection(this.peerTable, options.selections, this.#wake);
+    this.selection = new OwnSelection(this.peerTable, options.selections, this.#wake, (group, then) =>
+      this.table.load(group, then),
+    );
     this.pipeline = this.#newPipeline();
     this.table = this.#newTable();
     this.watch = new SyncWatch({
@@ -227,7 +229,7 @@ export class Core {
         if (group.phase === "deleted") this.presence.forget(group);
         this.role.moved?.(group);
         if (this.selection.takes(group)) this.#sync.antiEntropy.catchUp(group);
-        if (group.phase === "active") this.role.changed?.(group);
+        if (group.phase === "active") this.#noteChange(group);
         this.#sync.catchUp.moved(group);
         this.#effects.moved(group);
       },
@@ -261,6 +263,8 @@ export class Core {
         this.#changed.has(group) ||
         this.#sync.acknowledgements.isWaiting(group) ||
         this.#sync.antiEntropy.isJoining(group),
+      largeWrites: () => this.role.largeWrites,
+      keepsJournal: (group) => this.durabilityOf(group) !== "snapshot",
       wake: this.#wake,
       counts: this.counts,
     });
@@ -296,7 +300,8 @@ export class Core {
         this.table.comparedSection(section, ...which);
         this.watch.differences?.equalSection(peer, section, ...which);
         this.role.confirmed?.equal(peer, section, ...which);
-        this.selection.equal(peer, this.table.active, section, ...which);
+        for (const groups of [this.table.active, this.housekeeping.largeWrites.parked])
+          this.selection.equal(peer, groups, section, ...which);
       },
       notice: this.#notice,
     };
@@ -571,10 +576,16 @@ export class Core {
     this.#publishAndCommit();
     if (this.pipeline.isIdle) this.#resumeLinks();
     for (const group of changed) this.#sync.catchUp.moved(group);
-    for (const group of changed) this.role.changed?.(group);
+    for (const group of changed) this.#noteChange(group);
+    this.housekeeping.largeWrites.balance(this.#steadyNow());
     this.#send();
     for (const group of changed) this.#tell(group, false);
     if (!this.steps.isEmpty && !this.pipeline.hasEnded) this.#wake();
+  }
+
+  #noteChange(group: Group): void {
+    this.role.changed?.(group);
+    this.housekeeping.largeWrites.changed(group);
   }
 
   /** A receiver or proxy on this machine is mostly woken on this core, and would wait until the commit is under way. */

@@ -54,6 +54,7 @@ import { Stability } from "./sync/stability.ts";
 import { UncomparedDeletions } from "./sync/uncompared-deletions.ts";
 import { type Verdict, Verification } from "./sync/verification.ts";
 import { responsesOf } from "./peers/peer-responses.ts";
+import { BY_TIME, type LargeWriteRules } from "./lifecycle/large-writes.ts";
 
 /** Meters kept in all, unless more peers are linked. */
 const METERS_MAX = 256;
@@ -249,6 +250,10 @@ export class MemberProtocol implements CoreRole {
   deleting(group: Group): void {
     this.deletions.deleting(group);
     this.confirmed.deleting(group);
+  }
+
+  get largeWrites(): LargeWriteRules | undefined {
+    return this.#environment.core.selection.isPartial || this.deletions.isDevice ? BY_TIME : undefined;
   }
 
   hasUnsent(group: Group): boolean {

@@ -97,7 +97,7 @@ export class Subscription {
       }
       // The run was to arrive before a change of the login. A reset or a change of holder has delayed it.
       if (owner) authors?.arrivedLate(this.group, last, owner);
-      else if (isRenewing) authors?.wrote(run);
+      else if (isRenewing) authors?.wrote(this.group.key, run);
       this.#adopted.set(actor, lastSeq);
       if (isNew) this.#taken.set(actor, lastSeq);
       if (engine === this.#engine && this.#vector.get(actor) < lastSeq) this.#vector.set(actor, lastSeq);

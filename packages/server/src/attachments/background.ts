@@ -1,8 +1,7 @@
 // Finishes what earlier calls and earlier runs have left: it releases confirmed uploads, and completes deletions.
 import "@coppice/storage/dispose-symbols";
-import { hasCode } from "./error.ts";
 import type { FileGroups } from "./file-groups.ts";
-import { deleteFile, entriesOf } from "./file-index.ts";
+import { clearDeleted, deleteFile, entriesOf } from "./file-index.ts";
 import type { LocalCopies } from "./local-copies.ts";
 import { countParts } from "./manifest.ts";
 
@@ -15,6 +14,7 @@ export class Background {
   readonly #life = new AbortController();
   readonly #stops: (() => void)[];
   readonly #followed = new Set<string>();
+  readonly #uncleared = new Set<string>();
   /** One upload is watched at a time, because each watcher looks at all unsent groups in every tick. */
   #uploads: Promise<void> = Promise.resolve();
   #sweeps: Promise<void> = Promise.resolve();
@@ -23,15 +23,16 @@ export class Background {
     this.#groups = groups;
     this.#copies = copies;
     const { node } = groups;
-    const sweep = (): void => void (this.#sweeps = this.#sweeps.then(() => this.#sweep()).catch(ignore));
+    const sweep = (): void => this.#queue(() => this.#sweep());
     this.#stops = [
+      node.onChange((changed) => changed.forEach((group) => this.#clearIfDeleted(groups.fileOf(group)))),
       node.onPeer((event) => event === "join" && node.login === undefined && sweep()),
       node.onLogin((status) => status === "accepted" && sweep()),
     ];
     sweep();
   }
 
-  /** Releases a file of this device once another node has it. If it is deleted meanwhile, its later parts are deleted too. */
+  /** Releases a file of this device once another node has it. */
   follow(id: string, size: number): void {
     const [groups, { signal }] = [this.#groups, this.#life];
     if (!groups.isPartial || this.#followed.has(id)) return;
@@ -41,8 +42,6 @@ export class Background {
         signal.throwIfAborted();
         if (groups.saveState(groups.fileId(id)).hasUnsent) await this.#copies.whenConfirmed(id, size, { signal });
         await this.#copies.release(id);
-      } catch (error) {
-        if (hasCode(error, "GROUP_DELETED") && groups.held(id).length > 0) await deleteFile(groups, id, size, signal);
       } finally {
         this.#followed.delete(id);
       }
@@ -50,23 +49,29 @@ export class Background {
     this.#uploads = this.#uploads.then(run).catch(ignore);
   }
 
+  #queue(job: () => Promise<void>): void {
+    this.#sweeps = this.#sweeps.then(() => (this.#life.signal.aborted ? undefined : job())).catch(ignore);
+  }
+
+  #clearIfDeleted(id: string | undefined): void {
+    if (id === undefined || this.#uncleared.has(id) || !this.#groups.isDeleted(id)) return;
+    this.#uncleared.add(id);
+    this.#queue(() => (this.#uncleared.delete(id), clearDeleted(this.#groups, id)));
+  }
+
   async #sweep(): Promise<void> {
     const [groups, { signal }] = [this.#groups, this.#life];
+    const held = new Map<string | undefined, number>();
+    for (const group of groups.held()) held.set(groups.fileOf(group.id), (held.get(groups.fileOf(group.id)) ?? 0) + 1);
+    for (const id of held.keys()) this.#clearIfDeleted(id);
+    for (const state of await groups.setAside(groups.prefix)) this.#clearIfDeleted(groups.fileOf(state.id));
     // A device that only reads has no need to download the index.
     if (groups.node.group(groups.indexId) === undefined) return;
     using index = await groups.openIndex(signal);
-    const held = new Map<string, number>();
-    for (const group of groups.held()) {
-      const id = groups.fileOf(group.id) as string;
-      held.set(id, (held.get(id) ?? 0) + 1);
-    }
-    const deleted = new Set([...held.keys()].filter((id) => groups.isDeleted(id)));
-    for (const { id, size, state } of entriesOf(index)) {
-      if (state === "deleting") deleted.add(id);
-      // With fewer groups it is an interrupted download, which the next read continues.
-      else if ((held.get(id) ?? 0) > countParts(size)) this.follow(id, size);
-    }
-    for (const id of deleted) await deleteFile(groups, id, 0, signal);
+    const entries = entriesOf(index);
+    // With fewer groups it is an interrupted download, which the next read continues.
+    for (const { id, size } of entries) if ((held.get(id) ?? 0) > countParts(size)) this.follow(id, size);
+    for (const { id, state } of entries) if (state === "deleting") await deleteFile(groups, id, 0, signal);
   }
 
   close(): void {

@@ -56,10 +56,8 @@ export class FileGroups {
     return [...this.prefix, id, name];
   }
 
-  /** The manifest comes first. */
   partIds(id: string, size: number): Tuple[] {
-    const parts = Array.from({ length: countParts(size) }, (_, index) => this.partId(id, index));
-    return [this.partId(id, "manifest"), ...parts];
+    return Array.from({ length: countParts(size) }, (_, index) => this.partId(id, index));
   }
 
   /** The file that a group belongs to, if any. */

@@ -2,6 +2,7 @@
 // so that every part can be found.
 import "@coppice/storage/dispose-symbols";
 import { ReplicationError } from "@coppice/replication";
+import type { GroupId } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
 import { ignoring } from "./error.ts";
 import type { FileGroups, Index } from "./file-groups.ts";
@@ -50,7 +51,9 @@ export function entriesOf(index: Index): ListedAttachment[] {
 export async function listFiles(groups: FileGroups, signal: AbortSignal | undefined): Promise<ListedAttachment[]> {
   using index = await openSynced(groups, signal);
   const found = new Map((index ? entriesOf(index) : []).map((entry) => [entry.id, entry]));
-  for (const group of groups.held()) {
+  // Offline, a device that selects its groups may have fetched a file without its entry.
+  const isCurrent = !groups.isPartial || groups.saveState(groups.indexId).isOnline;
+  for (const group of isCurrent ? groups.held() : []) {
     const id = groups.fileOf(group.id) as string;
     if (!found.has(id) && group.events > 0) found.set(id, leftOver(id));
   }
@@ -87,21 +90,31 @@ export async function deleteFile(groups: FileGroups, id: string, size: number, s
   const known = { ...(entry ?? leftOver(id)), size: Math.max(entry?.size ?? 0, size) };
   if (entry?.state !== "deleting") await record(index, { ...known, state: "deleting" });
   const wasOnline = groups.saveState(groups.indexId).isOnline;
-  const parts = groups.partIds(id, known.size);
+  const [parts, manifest] = [groups.partIds(id, known.size), groups.partId(id, "manifest")];
   const { node } = groups;
-  const remove = async (group: (typeof parts)[number] | string): Promise<void> => {
+  const remove = async (group: GroupId): Promise<void> => {
     checkAborted(signal);
     // Offline, a client cannot delete a group that it lacks.
     await node.delete(group, signal && { signal }).catch(wasOnline ? undefined : ignoring("UNKNOWN_GROUP"));
   };
   const width = node.login === undefined && groups.isPartial ? MEMBER_WIDTH : CLIENT_WIDTH;
   await forEach(parts, width, remove);
+  // It goes last, because other devices then delete the parts that they still have.
+  await remove(manifest);
   await forEach(groups.held(id), width, (group) => remove(group.id));
   if (groups.isPartial) await node.unpin(groups.fileId(id));
   // A node that holds everything needs no peer, unless parts of a complete file have yet to arrive.
-  const lacksNone = known.hash === "" || parts.every((part) => node.group(part) !== undefined);
+  const lacksNone = known.hash === "" || [...parts, manifest].every((part) => node.group(part) !== undefined);
   if ((wasOnline && groups.saveState(groups.indexId).isOnline) || (!groups.isPartial && lacksNone))
     await index.mutate((map) => void map.delete(id));
+}
+
+/** Removes what this device has left of a file that is deleted: parts that came later or were set aside, and its pin. */
+export async function clearDeleted(groups: FileGroups, id: string): Promise<void> {
+  const { node } = groups;
+  if (groups.isPartial) await node.unpin(groups.fileId(id));
+  await forEach(groups.held(id), CLIENT_WIDTH, (group) => node.delete(group.id).catch(ignoring("FORBIDDEN")));
+  await discardRefused(groups, id);
 }
 
 /** Resolves to whether there was a refused part. The refused entries of the index go with the last such part. */

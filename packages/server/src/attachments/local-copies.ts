@@ -39,15 +39,19 @@ export class LocalCopies {
       if (groups.saveState(groups.fileId(id)).setAside > 0) throw await this.#refusal(id);
     };
     await checkAccepted();
-    // An open manifest ends the wait if the file is deleted or the node closes.
+    // An open manifest hears of the file's deletion, and ends the wait if the node closes.
     using manifest = await groups.open(id, "manifest", signal);
-    const parts = Array.from({ length: countParts(size) }, (_, index) => groups.partId(id, index));
-    for (const [index, below] of [...parts, groups.fileId(id)].entries()) {
-      const { getSnapshot, subscribe } = saveState(groups.node, below);
-      if (getSnapshot().hasUnsent) await until(manifest, signal, () => !getSnapshot().hasUnsent, subscribe);
+    const count = countParts(size);
+    for (let index = 0; index <= count; index++) {
+      const { getSnapshot, subscribe } = saveState(groups.node, groups.partId(id, index < count ? index : "manifest"));
+      if (getSnapshot().hasUnsent) {
+        // A refused write to an encrypted group is set aside only while the group is open with its keys.
+        using _ = index < count ? await groups.open(id, index, signal) : undefined;
+        await until(manifest, signal, () => !getSnapshot().hasUnsent, subscribe);
+      }
       checkAborted(signal);
       await checkAccepted();
-      if (index < parts.length) onProgress?.({ doneBytes: Math.min((index + 1) * PART_BYTES, size), totalBytes: size });
+      if (index < count) onProgress?.({ doneBytes: Math.min((index + 1) * PART_BYTES, size), totalBytes: size });
     }
   }
 

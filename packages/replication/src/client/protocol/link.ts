@@ -195,6 +195,10 @@ export class ServerLink implements CoreRole {
     return this.outbox.record.messageBytesMax ?? this.#core.limits.clientMessageBytesMax;
   }
 
+  get largeWrites(): CoreRole["largeWrites"] {
+    return this.writes.largeWrites;
+  }
+
   get clockOffsetMs(): number {
     return this.clock.writeOffsetMs;
   }
@@ -219,7 +223,9 @@ export class ServerLink implements CoreRole {
     const { sequence } = this.provisional;
     const isCreated = group.isEmpty && group.handles > 0 && this.writes.epochs.owes(group);
     if (isCreated && sequence.placeOfEpoch(group.key, group.epoch) === undefined) sequence.entered(group, group.epoch);
-    if (this.writes.owes(group)) this.writes.sender.add(group);
+    if (!this.writes.owes(group)) return;
+    this.writes.sender.add(group);
+    this.writes.uploads.resume(group);
   }
 
   deleting(group: Group): void {
@@ -231,7 +237,7 @@ export class ServerLink implements CoreRole {
   }
 
   wrote(group: Group, run: Run, isNew: boolean): void {
-    if (isNew) this.writes.authors.wrote(run);
+    if (isNew) this.writes.authors.wrote(group.key, run);
     this.writes.sender.add(group);
     this.writes.uploads.wrote(group, run, isNew);
   }

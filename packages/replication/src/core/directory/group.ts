@@ -1,4 +1,4 @@
-import { type Actor, VersionVector } from "@coppice/crdt";
+import { type Actor, type Stamp, VersionVector } from "@coppice/crdt";
 import type { Digest, GroupId, GroupMeta } from "@coppice/storage";
 import { groupSeed } from "../group/digest.ts";
 import type { GroupRef } from "../wire/messages.ts";
@@ -24,6 +24,11 @@ const NO_TIME = Number.NEGATIVE_INFINITY;
 
 /** Where a group stands: known from the catalogue, being loaded, in memory, a tombstone, or not readable. */
 export type GroupPhase = "stored" | "loading" | "active" | "deleted" | "failed";
+
+/** What stays in memory of a *parked* group: one that is unloaded although its write is unconfirmed; see `large-writes.ts`. */
+export interface ParkedWrite extends Stamp {
+  readonly bytes: number;
+}
 
 /** A group to look at. */
 export type GroupView = Readonly<
@@ -87,6 +92,8 @@ export class Group {
   usedAt: number = NO_TIME;
   /** Whether a caller, a client or a new write of a peer has used it since it was loaded. Joins, replays and checks do not count. */
   isServed = false;
+  /** Its only write, while it is unloaded although no peer has confirmed that. */
+  parked: ParkedWrite | undefined;
   #issued: Issued | undefined;
   #watchers = 0;
   #isWatchedClosely = false;
@@ -121,9 +128,12 @@ export class Group {
     return this.#rows.records.hash(this.row);
   }
 
-  /** Whether the stored group has a journal tail: its digest is unknown until it is loaded. */
+  /**
+   * Whether the stored group has a journal tail, which may hold unconfirmed writes. Unless it is parked, its digest is unknown until
+   * it is loaded.
+   */
   get hasJournalTail(): boolean {
-    return this.#rows.has(this.row, JOURNAL_TAIL);
+    return this.parked !== undefined || this.#rows.has(this.row, JOURNAL_TAIL);
   }
 
   /** Whether some peer's content was compared with ours and nothing was missing here. */
@@ -247,7 +257,7 @@ export class Group {
   /** Whether nobody needs more of it than its directory keeps. */
   get canRest(): boolean {
     const isQuiet = this.phase === "deleted" || (this.phase === "stored" && this.failure === undefined);
-    return isQuiet && this.#engine === undefined && this.handles === 0 && this.watchers === 0;
+    return isQuiet && this.parked === undefined && this.#engine === undefined && this.handles === 0 && this.watchers === 0;
   }
 
   /** What is left of it at rest, when it is not loaded. */
@@ -269,6 +279,7 @@ export class Group {
     engine.watchers = this.#watchers;
     engine.isWatchedClosely = this.#isWatchedClosely;
     this.phase = "active";
+    this.parked = undefined;
     this.#rows.set(this.row, JOURNAL_TAIL, false);
     this.#rows.set(this.row, DEGRADED, false);
     this.failure = undefined;
@@ -277,6 +288,7 @@ export class Group {
   /** It cannot be read until the next start: what its catalogue row says is all that is known of it. */
   fail(): void {
     this.phase = "failed";
+    this.parked = undefined;
     this.#rows.set(this.row, JOURNAL_TAIL, false);
   }
 
@@ -302,6 +314,7 @@ export class Group {
     this.#engine?.dispose();
     this.#engine = undefined;
     this.#issued = undefined;
+    this.parked = undefined;
     this.phase = epoch % 2 === 0 ? "deleted" : "stored";
     this.failure = undefined;
     this.isStored = false;

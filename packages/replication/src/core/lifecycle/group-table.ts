@@ -23,11 +23,15 @@ import { GroupDirectory } from "../directory/group-directory.ts";
 import type { RowNumber } from "../directory/group-rows.ts";
 import type { StepQueue, Steps } from "../steps.ts";
 import { type LoadAdmission, storedBytes } from "./load-admission.ts";
+import type { LargeWriteRules } from "./large-writes.ts";
 import { LoadQueue } from "./load-queue.ts";
 import type { GroupRef } from "../wire/messages.ts";
 import { type EngineArguments, type EngineEnvironment, GroupEngine } from "../group/engine.ts";
 import type { UnseenWrites } from "../directory/unseen-writes.ts";
 import type { Section } from "../directory/section.ts";
+
+/** So many groups that nobody waits for are read at once on a device. After a start, each may hold a part of a file. */
+const DEVICE_LOADS_MAX = 32;
 
 /** The part of a role whose own writes another node may still refuse. A member has none. */
 export interface Provisional {
@@ -45,6 +49,7 @@ export interface Provisional {
 }
 
 export interface TableRole {
+  readonly largeWrites?: LargeWriteRules | undefined;
   provisional?: Provisional;
   /** Whether a group has own writes of a former user. Their labels do not pass into another epoch. */
   hasOtherAuthors?(group: Group): boolean;
@@ -137,7 +142,9 @@ export class GroupTable {
 
   constructor(environment: GroupTableEnvironment) {
     this.#environment = environment;
-    this.#queue = new LoadQueue((group) => environment.read(group), environment.engine.limits.loadsMax);
+    const { loadsMax } = environment.engine.limits;
+    const othersMax = (): number => (environment.role().largeWrites === undefined ? loadsMax : DEVICE_LOADS_MAX);
+    this.#queue = new LoadQueue((group) => environment.read(group), loadsMax, othersMax);
     this.groups = new GroupDirectory((domain) => this.isInterestedIn(domain));
     for (const type of environment.types) this.#types.set(type.name, type.encryption?.keyless ?? type);
   }
@@ -628,7 +635,8 @@ export class GroupTable {
   }
 
   /** Releases a group's state; everything in it must be stored. */
-  unload(group: Group): void {
+  unload(group: Group, parked?: Group["parked"]): void {
+    group.parked = parked;
     this.#active.delete(group);
     this.arrivals.delete(group);
     group.isServed = false;

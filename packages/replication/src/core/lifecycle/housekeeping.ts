@@ -3,6 +3,7 @@ import type { Counts } from "../counts.ts";
 import type { Group } from "../directory/group.ts";
 import type { GroupTable } from "./group-table.ts";
 import { idleGroups } from "./idle-groups.ts";
+import { LargeWrites, type LargeWriteRules } from "./large-writes.ts";
 import { hasShortJournal } from "../directory/short-journal.ts";
 import { SweepPace } from "./sweep-pace.ts";
 import type { Limits } from "../limits.ts";
@@ -36,12 +37,15 @@ export interface HousekeepingEnvironment {
   readonly pipeline: CommitPipeline;
   /** Whether something of the group is still to be told or answered. */
   isBusy(group: Group): boolean;
+  largeWrites(): LargeWriteRules | undefined;
+  keepsJournal(group: Group): boolean;
   wake(): void;
   readonly counts: Counts;
 }
 
 /** Periodic work on loaded groups: takes snapshots that are due, and unloads unused groups. */
 export class Housekeeping {
+  declare readonly largeWrites: LargeWrites;
   readonly #options: HousekeepingOptions;
   readonly #environment: HousekeepingEnvironment;
   readonly #comparedAt = new WeakMap<Group, number>();
@@ -52,6 +56,12 @@ export class Housekeeping {
   constructor(options: HousekeepingOptions, environment: HousekeepingEnvironment) {
     this.#options = options;
     this.#environment = environment;
+    this.largeWrites = new LargeWrites({
+      table: environment.table,
+      rules: environment.largeWrites,
+      isJournalled: (group) => environment.keepsJournal(group) && this.#isStored(group),
+      evict: (group) => void (this.#canUnload(group) && this.#unload(group, false)),
+    });
   }
 
   /** Unloads unused groups, and lets the directory put unused objects to rest. */
@@ -102,9 +112,12 @@ export class Housekeeping {
   }
 
   #canUnload(group: Group): boolean {
+    return group.engine?.unacknowledged.isEmpty === true && this.#isStored(group);
+  }
+
+  #isStored(group: Group): boolean {
     const { engine } = group;
     if (engine === undefined || engine.hasPending || engine.degraded) return false;
-    if (!engine.unacknowledged.isEmpty) return false;
     return !this.#environment.isBusy(group) && this.#environment.pipeline.holds(group);
   }
 

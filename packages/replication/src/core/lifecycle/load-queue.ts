@@ -5,6 +5,8 @@ import type { Group } from "../directory/group.ts";
 export class LoadQueue {
   readonly #read: (group: Group) => void;
   readonly #max: number;
+  /** The limit while nobody waits for a group. */
+  readonly #othersMax: () => number;
   readonly #reading = new Set<Group>();
   /** Groups that wait, in the order of their arrival. */
   readonly #awaited = new Set<Group>();
@@ -12,7 +14,8 @@ export class LoadQueue {
   readonly #nextAwaited = roundRobin(this.#awaited);
   readonly #nextOther = roundRobin(this.#others);
 
-  constructor(read: (group: Group) => void, max: number) {
+  constructor(read: (group: Group) => void, max: number, othersMax: () => number = () => max) {
+    this.#othersMax = othersMax;
     this.#read = read;
     this.#max = max;
   }
@@ -36,7 +39,7 @@ export class LoadQueue {
 
   #next(): void {
     while (this.#reading.size < this.#max) {
-      const group = this.#nextAwaited() ?? this.#nextOther();
+      const group = this.#nextAwaited() ?? (this.#reading.size < this.#othersMax() ? this.#nextOther() : undefined);
       if (group === undefined) return;
       if (!this.#awaited.delete(group)) this.#others.delete(group);
       // It was deleted or created anew while it waited.

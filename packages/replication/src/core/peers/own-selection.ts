@@ -10,6 +10,8 @@ import { Selections } from "../directory/selections.ts";
 
 const NONE: ReadonlySet<number> = new Set();
 
+type Load = (group: Group, then: () => void) => void;
+
 /** What a role may add to the selecting of groups, where its peer decides what it gets. A member adds nothing. */
 export interface SelectionRules {
   /** A prefix was selected. */
@@ -38,9 +40,11 @@ export class OwnSelection {
   readonly #standing: Set<string> | undefined;
   readonly selections: Selections = new Selections();
   readonly #wake: () => void;
+  readonly #load: Load;
   #rules: SelectionRules | undefined;
 
-  constructor(peers: PeerTable, standing: readonly string[] | undefined, wake: () => void) {
+  constructor(peers: PeerTable, standing: readonly string[] | undefined, wake: () => void, load: Load) {
+    this.#load = load;
     this.#peers = peers;
     this.#wake = wake;
     this.#standing = standing && new Set(standing);
@@ -82,6 +86,7 @@ export class OwnSelection {
   heard(peer: Peer, group: Group, vector: VersionVector): void {
     const confirmed = (run: Run): void => this.#rules?.confirmed(group, run);
     if (peer.isPartial || peer.isTransient) return;
+    if (group.parked && vector.includes(group.vector)) return this.#load(group, () => this.heard(peer, group, vector));
     if (group.engine?.unacknowledged.acknowledge(vector, confirmed) !== true) return;
     // What was journalled once more behind the last snapshot goes with the next.
     group.snapshotVersion = -1;
@@ -165,6 +170,6 @@ export class OwnSelection {
 }
 
 /** Whether a group has own writes that no peer is known to have, as far as this node keeps track of them. */
-function owes({ engine }: Group): boolean {
-  return engine !== undefined && engine.ownRuns().length > 0;
+function owes({ engine, parked }: Group): boolean {
+  return parked !== undefined || (engine !== undefined && engine.ownRuns().length > 0);
 }

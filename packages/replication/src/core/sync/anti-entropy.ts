@@ -169,7 +169,7 @@ export class AntiEntropy {
 
   /** Sends a peer the own version vector of a group. `cells`: see `encodeVector`. */
   tell(peer: Peer, group: Group, intent: VectorIntent, cells?: number): void {
-    if (group.hasJournalTail) return this.#core.load(group, () => this.tell(peer, group, intent, cells));
+    if (group.hasJournalTail && !group.parked) return this.#core.load(group, () => this.tell(peer, group, intent, cells));
     if (intent === "ask" && this.isJoining(group))
       return this.#large.postpone(group, () => this.tell(peer, group, intent, cells));
     this.#core.respond(group, () => {
@@ -263,7 +263,7 @@ export class AntiEntropy {
       if (intent === "ask") this.tell(peer, group, "answer");
       return this.#core.compared(group);
     }
-    if (group.hasJournalTail) return this.#core.load(group, () => this.onVector(peer, message));
+    if (group.hasJournalTail && !group.parked) return this.#core.load(group, () => this.onVector(peer, message));
     if (this.isJoining(group)) return this.#large.postpone(group, () => this.onVector(peer, message));
     peer.requests.restored.delete(ref.key);
     this.#core.watch.told(peer, group, vector);

@@ -21,8 +21,8 @@ const NAMELESS: readonly string[] = [];
 export class Authors {
   readonly #outbox: Outbox;
   readonly #groups: () => readonly Group[];
-  /** The runs made, and the keys of the groups deleted, since a login is expected; undefined while none is. */
-  #ofNextLogin: Set<Run | string> | undefined = new Set();
+  /** The names of the runs made, and the keys of the groups deleted, since a login is expected; undefined while none is. */
+  #ofNextLogin: Set<string> | undefined = new Set();
   /** Of the present login; undefined before the first. */
   #users: readonly string[] | undefined;
   /** The latest since a login is expected. */
@@ -107,9 +107,9 @@ export class Authors {
     return (user = last ?? this.#claim ?? claim) => this.#rename(claim, user);
   }
 
-  /** Takes a new run, or the key of a group that was just deleted. */
-  wrote(write: Run | string): void {
-    this.#ofNextLogin?.add(write);
+  /** Takes a new run of a group, or without one its deletion. */
+  wrote(key: string, run?: Run): void {
+    this.#ofNextLogin?.add(run ? nameOf(key, run) : key);
   }
 
   /**
@@ -129,12 +129,12 @@ export class Authors {
   }
 
   /** The writes since a login is expected, for `passTo`. */
-  get unclaimed(): readonly (Run | string)[] {
+  get unclaimed(): readonly string[] {
     return [...(this.#ofNextLogin ?? [])];
   }
 
   /** A tab with a credential takes over from this guest. `earlier`: what was `unclaimed` when that tab began to write. */
-  passTo(claim: string, isFirst: boolean, earlier: readonly (Run | string)[]): void {
+  passTo(claim: string, isFirst: boolean, earlier: readonly string[]): void {
     // An opaque credential may be refused or replaced, and the guest's own writes need none for a first login.
     if (isFirst && isOpaque(claim)) for (const write of earlier) this.#ofNextLogin?.delete(write);
     this.#outbox.record.passed = claim;
@@ -211,14 +211,15 @@ export class Authors {
   }
 
   #label(group: Group, user: string): void {
-    const { engine } = group;
+    const { engine, parked } = group;
     if (this.#ofNextLogin?.has(group.key) === true) return;
+    if (parked && this.#ofNextLogin?.has(nameOf(group.key, { actor: parked.actor, firstSeq: parked.seq }))) return;
     if (engine === undefined) return void (this.#outbox.edit(group).author ??= user);
     if (mayBeRecreated(group)) this.#outbox.edit(group).deleter ??= user;
-    const runs = [...engine.recentOwnRuns(), ...engine.ownRuns()].filter((run) => this.#ofNextLogin?.has(run) !== true);
-    const unconfirmed = engine.ownRuns().filter((run) => this.#ofNextLogin?.has(run) === true);
+    const runs = [...engine.recentOwnRuns(), ...engine.ownRuns()].filter((run) => this.#ofNextLogin?.has(nameOf(group.key, run)) !== true);
+    const unconfirmed = engine.ownRuns().filter((run) => this.#ofNextLogin?.has(nameOf(group.key, run)) === true);
     const last = new Map(runs.map(({ actor, lastSeq }) => [actor, lastSeq]));
-    // Recent runs are copies, which `ofNextLogin` does not recognize.
+    // A recent run may join several, and then has the name of the first.
     for (const { actor, firstSeq } of unconfirmed) last.set(actor, Math.min(last.get(actor) ?? 0, firstSeq - 1));
     for (const [actor, seq] of last)
       if (seq > 0 && this.#userOf(group, { actor, seq }) === undefined)
@@ -283,7 +284,7 @@ export class Authors {
   /** Like `isForeignRun`, but also true for an earlier run while a renewed credential may turn out to be another user's. */
   mayBeOthers(group: Group, run: Run): boolean {
     const isUnknown = this.#users !== undefined && !isSame(this.#claim, this.#outbox.record.claim);
-    return this.isForeignRun(group, run) || (isUnknown && this.#ofNextLogin?.has(run) === false);
+    return this.isForeignRun(group, run) || (isUnknown && this.#ofNextLogin?.has(nameOf(group.key, run)) === false);
   }
 
   isForeignRun(group: Group, { actor, firstSeq }: Run): boolean {
@@ -300,6 +301,11 @@ export class Authors {
       delete this.#outbox.edit(group).isGuest;
     if (authors !== undefined && group.engine === undefined) delete this.#outbox.edit(group).authors;
   }
+}
+
+/** Unlike the run itself, its name outlasts the parking of its group. No key has a space. */
+function nameOf(key: string, { actor, firstSeq }: Pick<Run, "actor" | "firstSeq">): string {
+  return `${key} ${actor} ${firstSeq}`;
 }
 
 function isOpaque(claim: string | undefined): boolean {

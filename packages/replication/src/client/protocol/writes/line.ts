@@ -14,7 +14,7 @@ const UNMARKED = -(2 ** 50);
 /** A direct edit of a document gets its time when its tick ends, and so after the rows that have followed it. */
 const TICK_MS_MAX = 1000;
 
-/** An unconfirmed run. Without one, an owed epoch, or a journal that is still unread. */
+/** An unconfirmed run. Without one, an owed epoch, a parked write, or a journal that is still unread. */
 export interface Entry {
   readonly group: Group;
   readonly run?: Run;
@@ -46,10 +46,10 @@ export class Line {
 
   /** The place of a run's first write. */
   placeOf(group: Group, run: Run): number {
-    return this.#places.get(run) ?? this.#placeAt(group, { actor: run.actor, seq: run.firstSeq, time: run.timeOf(0) });
+    return this.#places.get(run) ?? this.placeAt(group, { actor: run.actor, seq: run.firstSeq, time: run.timeOf(0) });
   }
 
-  #placeAt({ key }: Group, write: Stamp): number {
+  placeAt({ key }: Group, write: Stamp): number {
     return this.#core.sequence.placeOf(key, write) ?? UNMARKED + unixMs(write.time);
   }
 
@@ -81,6 +81,7 @@ export class Line {
   #entriesOf(group: Group, divides: boolean, horizon: number): Entry[] {
     const { epochs, uploads } = this.#environment;
     const isStuck = this.#environment.isStuck(group);
+    if (group.parked) return [{ group, place: this.placeAt(group, group.parked), isStuck }];
     if (group.hasJournalTail) return [{ group, place: UNMARKED, isStuck }];
     const entries: Entry[] = [];
     if (epochs.owes(group)) {
@@ -112,7 +113,7 @@ export class Line {
   #divide(group: Group, whole: Run, divides: boolean): Run[] {
     const runs = this.#environment.uploads.bundles
       .isolate(group, whole)
-      .flatMap((run) => (divides ? splitRun(run, (event) => this.#placeAt(group, event)) : run));
+      .flatMap((run) => (divides ? splitRun(run, (event) => this.placeAt(group, event)) : run));
     for (const run of runs) this.#places.set(run, this.placeOf(group, run));
     return runs;
   }

@@ -11,6 +11,7 @@ import { HeldWrites, actorsWith, hasCopies } from "../../common/write-ids.ts";
 import { allows } from "../../../core/levels.ts";
 import { deletedIn } from "../../rebase/write-notes.ts";
 import type { GroupTable } from "../../../core/lifecycle/group-table.ts";
+import type { LargeWriteRules } from "../../../core/lifecycle/large-writes.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { SyncParts } from "../../../core/sync/sync-parts.ts";
 import { encodeMessage } from "../../../core/wire/message-codec.ts";
@@ -184,6 +185,16 @@ export class OwnWrites {
         (!!run && uploads.isUnderWay(group, run) && !uploads.attemptOf(run)?.isRepeated),
     });
   }
+
+  /** A write that cannot leave must not keep the room from those behind it. */
+  readonly largeWrites: LargeWriteRules = {
+    placeOf: (group, write) => (this.#isStuck(group) ? Infinity : this.sender.line.placeAt(group, write)),
+    mayPark: (group) =>
+      this.#core.notes.in(group).size === 0 &&
+      this.records.byKey.get(group.key)?.plan === undefined &&
+      !this.uploads.hasSent(group) &&
+      !this.isLacking(group),
+  };
 
   /** Whether what a group owes waits for something else than its turn. */
   #isStuck(group: Group): boolean {

@@ -126,7 +126,8 @@ export class Sender {
       this.#released.set(group, group.epoch);
       this.#environment.ask(server, group);
     }
-    const waiting = this.#send(server, isJudged ? entries : entries.filter(({ run }) => run));
+    const ready = this.#withoutOvertakers(server, entries);
+    const waiting = this.#send(server, isJudged ? ready : ready.filter(({ run }) => run));
     const [reached = 0, horizon] = [waiting[0]?.place, this.#horizon];
     this.#horizon = Math.max(horizon, reached + SIGHT);
     if (reached > horizon && entries.some(({ hidesMore }) => hidesMore)) return this.flush(server);
@@ -135,6 +136,12 @@ export class Sender {
     // Opening a group passes what a write would pass.
     const opensUpTo = entries.find(({ group, isStuck }) => !isStuck && !this.#mayBePassed(server, group))?.place;
     answers.review(server, (key, asked) => (heads.has(key) ? isDue(key) : asked <= (opensUpTo ?? Infinity)));
+  }
+
+  /** A large write does not pass a parked one. */
+  #withoutOvertakers(server: Peer, entries: readonly Entry[]): readonly Entry[] {
+    const first = entries.findIndex(({ group, isStuck }) => group.parked && !isStuck);
+    return first < 0 ? entries : entries.filter(({ group }, at) => at <= first || !this.#mayBePassed(server, group));
   }
 
   /** Sends place after place, until one cannot leave or is not listed in full. Returns the entries from there on. */
@@ -191,8 +198,8 @@ export class Sender {
   }
 
   /** No later write can get a large upload refused if its group is unconditional. */
-  #mayBePassed(server: Peer, { key, engine }: Group): boolean {
-    const bytes = asProvisional(engine)?.unacknowledged.bytes ?? 0;
+  #mayBePassed(server: Peer, { key, engine, parked }: Group): boolean {
+    const { bytes = 0 } = parked ?? asProvisional(engine)?.unacknowledged ?? {};
     return bytes > server.fragmentBytes && this.#environment.answers.isUnconditional(key);
   }
 }

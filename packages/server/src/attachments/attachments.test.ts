@@ -1,0 +1,313 @@
+import { createNode, lwwMap, lwwRegister, saveState } from "coppice";
+import { createKeyRing, sealed, sealedLog } from "coppice/sealed";
+import { describe, expect, test } from "vitest";
+import { type AttachmentRef, type Attachments, attachmentTypes, isAttachmentRef, openAttachments } from "./index.ts";
+import { PART, PREFIX, fileOf, same, stage } from "./nodes.test-support.ts";
+
+const code = (expected: string) => expect.objectContaining({ code: expected });
+const states = async (files: Attachments) => (await files.list()).map(({ state }) => state);
+
+async function range(files: Attachments, ref: AttachmentRef, start?: number, end?: number): Promise<Buffer> {
+  const chunks = [];
+  for await (const bytes of files.read(ref, { start, end })) chunks.push(bytes);
+  return Buffer.concat(chunks);
+}
+
+async function alone(options = {}) {
+  const node = await createNode({ types: attachmentTypes });
+  return { node, files: await openAttachments(node, PREFIX, options), [Symbol.asyncDispose]: () => node.close() };
+}
+
+describe("on one node", () => {
+  test.each([0, 1, PART - 1, PART, PART + 1, 3 * PART + 7])("a file of %i bytes is read as it was stored", async (size) => {
+    await using device = await alone();
+    const file = fileOf(size, "Zoë 😀.jpg");
+    const progress: number[] = [];
+    const stored = await device.files.put(file, { onProgress: ({ doneBytes }) => progress.push(doneBytes) });
+    const ref = JSON.parse(JSON.stringify(stored)) as AttachmentRef;
+    expect(ref).toEqual({ id: stored.id, size, type: "image/jpeg", name: "Zoë 😀.jpg", hash: stored.hash });
+    expect([isAttachmentRef(ref), progress.at(-1) ?? 0]).toEqual([true, size]);
+    const read = await device.files.blob(ref);
+    expect([await same(read, file), read.name, read.type]).toEqual([true, file.name, file.type]);
+    for (const [start, end] of [[0, 1], [PART - 3, PART + 3], [PART, 2 * PART], [size, size], [5, 2], [size + 9], [1, 1e12]])
+      expect((await range(device.files, ref, start, end)).equals(file.content.slice(start, end))).toBe(true);
+    expect(await device.files.list()).toEqual([{ ...ref, state: "complete", createdAt: expect.any(Number) }]);
+    await device.files.delete(ref);
+    expect([await device.files.list(), await device.files.status(ref)]).toEqual([[], "missing"]);
+    await expect(device.files.blob(ref)).rejects.toEqual(code("GROUP_DELETED"));
+    await device.files.delete(ref);
+    expect(await device.files.list()).toEqual([]);
+  });
+
+  test("a reader cannot change the stored bytes", async () => {
+    await using device = await alone();
+    const file = fileOf(100);
+    const ref = await device.files.put(file);
+    for await (const bytes of device.files.read(ref)) bytes.fill(0);
+    expect(await same(device.files.blob(ref), file)).toBe(true);
+  });
+
+  test.each([
+    ["text/html", "application/octet-stream"],
+    ["image/svg+xml", "application/octet-stream"],
+    ["IMAGE/SVG+XML; charset=utf-8", "application/octet-stream"],
+    ["video/x+xml", "application/octet-stream"],
+    ["image/png, text/html", "application/octet-stream"],
+    ["image/png;a=b, text/html", "image/png"],
+    ["", "application/octet-stream"],
+    ["application/pdf", "application/pdf"],
+  ])("a file of the type %j is read as %j", async (type, expected) => {
+    await using device = await alone();
+    const ref = await device.files.put(fileOf(5));
+    expect((await device.files.blob({ ...ref, type })).type).toBe(expected);
+  });
+
+  test("a malformed reference is refused before any group is opened", async () => {
+    await using device = await alone();
+    const { files, node } = device;
+    const ref = await files.put(fileOf(10));
+    const count = [...node.groups()].length;
+    const changes = [{ id: "index" }, { id: 1 }, { size: -1 }, { size: 1.5 }, { size: "10" }, { hash: "" }, { type: null }];
+    for (const bad of [undefined, null, "text", ...changes.map((change) => ({ ...ref, ...change }))] as AttachmentRef[]) {
+      expect(isAttachmentRef(bad)).toBe(false);
+      for (const call of [files.blob(bad), files.status(bad), files.keep(bad), files.uploaded(bad)])
+        await expect(call).rejects.toEqual(code("INVALID_REFERENCE"));
+    }
+    await expect(files.delete({ id: "index", size: 0 })).rejects.toEqual(code("INVALID_REFERENCE"));
+    for (const call of [files.blob({ ...ref, size: 2 ** 50 }), files.delete({ ...ref, size: 2 ** 50 })])
+      await expect(call).rejects.toEqual(code("ATTACHMENT_TOO_LARGE"));
+    for (const size of [0, 9, 11, 5 * PART])
+      await expect(files.blob({ ...ref, size })).rejects.toEqual(code("INVALID_REFERENCE"));
+    expect([...node.groups()].length).toBe(count);
+  });
+
+  test("a file above the limit, or what is no file, stores nothing", async () => {
+    await using device = await alone({ bytesMax: 100 });
+    await expect(device.files.put(fileOf(101))).rejects.toThrow(/101 bytes, and the limit is 100/);
+    await expect(device.files.put(new Uint8Array(5) as never)).rejects.toThrow(/new Blob/);
+    await expect(device.files.put(fileOf(1), { name: "a".repeat(2000) })).rejects.toThrow(TypeError);
+    await expect(openAttachments(device.node, "photos")).rejects.toThrow(/tuple/);
+    expect([...device.node.groups()]).toEqual([]);
+  });
+
+  test("a changed part or manifest, and a later format, are errors", async () => {
+    await using device = await alone();
+    const ref = await device.files.put(fileOf(2 * PART));
+    const overwrite = async (name: number | string, value: Uint8Array | string) => {
+      using group = await device.node.open([...PREFIX, ref.id, name], lwwRegister());
+      await group.mutate((register) => register.set(value));
+    };
+    for (const value of [new Uint8Array(PART), new Uint8Array(3), "text"]) {
+      await overwrite(1, value);
+      await expect(device.files.blob(ref)).rejects.toMatchObject({ code: "ATTACHMENT_DAMAGED", message: /part 1/ });
+    }
+    expect(await range(device.files, ref, 0, 10)).toHaveLength(10);
+    const later = Uint8Array.of(2, 0, 0);
+    await overwrite("manifest", later);
+    await expect(device.files.blob(ref)).rejects.toEqual(code("ATTACHMENT_DAMAGED"));
+    const hash = Buffer.from(await crypto.subtle.digest("SHA-256", later)).toString("hex");
+    await expect(device.files.blob({ ...ref, hash })).rejects.toEqual(code("UNKNOWN_MANIFEST"));
+    await device.files.delete(ref);
+    expect([...device.node.groups()].map(({ id }) => id)).toEqual([[...PREFIX, "index"]]);
+  });
+
+  test("an aborted put, and one whose source fails, leave nothing", async () => {
+    await using device = await alone();
+    const stop = new AbortController();
+    const options = { signal: stop.signal, onProgress: () => stop.abort(new Error("enough")) };
+    await expect(device.files.put(fileOf(9 * PART), options)).rejects.toThrow("enough");
+    const file = fileOf(9 * PART);
+    const slice = (start: number, end: number) =>
+      start < 3 * PART ? Blob.prototype.slice.call(file, start, end) : { arrayBuffer: () => Promise.reject(new Error("gone")) };
+    await expect(device.files.put(Object.assign(file, { slice }))).rejects.toThrow("gone");
+    expect([await device.files.list(), [...device.node.groups()].length]).toEqual([[], 1]);
+  });
+
+  test("a wait for a missing file ends with its signal or its node, and creates no group", async () => {
+    await using other = await alone();
+    const ref = await other.files.put(fileOf(3 * PART));
+    await using device = await alone();
+    expect(await device.files.status(ref)).toBe("missing");
+    await expect(device.files.blob(ref, { signal: AbortSignal.timeout(20) })).rejects.toThrow(/timeout/);
+    await expect.poll(() => [...device.node.groups()]).toEqual([]);
+    const waiting = expect(device.files.blob(ref)).rejects.toEqual(code("CLOSED"));
+    await expect.poll(() => [...device.node.groups()].length).toBe(3);
+    await device.node.close();
+    await waiting;
+  });
+
+  test("a malformed entry of the index can be listed and deleted", async () => {
+    await using device = await alone();
+    const id = crypto.randomUUID();
+    using index = await device.node.open([...PREFIX, "index"], lwwMap());
+    index.mutate((map) => (map.set(id, { size: 1e15 }), map.set("other", null)));
+    const [item] = await device.files.list();
+    expect(item).toMatchObject({ id, size: 0, state: "unfinished" });
+    await device.files.delete(item as AttachmentRef);
+    expect(await device.files.list()).toEqual([]);
+  });
+});
+
+describe("clients", () => {
+  test("a file that is stored offline reaches a waiting reader after a restart, and then leaves both devices", async () => {
+    const { server, client } = stage();
+    const hub = await server();
+    let ann = await client("ann", { offline: true });
+    const file = fileOf(3 * PART + 1);
+    const ref = await ann.files.put(file);
+    await ann.node.close();
+    const bob = await client("bob");
+    expect([await bob.files.status(ref), hub.held()]).toEqual(["missing", 0]);
+    const reading = bob.files.blob(ref);
+    ann = await client("ann", { offline: true });
+    expect([await ann.files.status(ref), await same(ann.files.blob(ref), file)]).toEqual(["saved here", true]);
+    await expect(ann.files.evict(ref)).rejects.toEqual(code("NOT_REPLICATED"));
+    await ann.connect();
+    expect(await same(reading, file)).toBe(true);
+    await expect.poll(() => [ann.held(), bob.held(), hub.held()]).toEqual([0, 0, 5]);
+    expect([await ann.files.status(ref), await bob.files.status(ref)]).toEqual(["saved", "saved"]);
+    expect([await states(bob.files), bob.held()]).toEqual([["complete"], 0]);
+    await ann.disconnect();
+    expect(await ann.files.status(ref)).toBe("saved");
+  });
+
+  test("a kept file is readable offline and after a restart, until it is evicted", async () => {
+    const { server, client } = stage();
+    await server();
+    const [ann, file] = [await client("ann"), fileOf(2 * PART)];
+    const ref = await ann.files.put(file, { keep: true });
+    const progress: number[] = [];
+    await ann.files.uploaded(ref, { onProgress: ({ doneBytes }) => progress.push(doneBytes) });
+    let bob = await client("bob");
+    await bob.files.keep(ref);
+    await bob.node.close();
+    bob = await client("bob", { offline: true });
+    for (const { files } of [ann, bob, bob]) expect(await same(files.blob(ref), file)).toBe(true);
+    expect([progress, ann.held(), bob.held()]).toEqual([[PART, 2 * PART], 3, 3]);
+    await bob.files.evict(ref);
+    expect(bob.held()).toBe(0);
+  });
+
+  test("an interrupted read keeps its parts for the next", async () => {
+    const { server, client } = stage();
+    const ref = await (await server()).files.put(fileOf(8 * PART));
+    const bob = await client("bob");
+    const stop = new AbortController();
+    const onProgress = ({ doneBytes }: { doneBytes: number }) => void (doneBytes === 3 * PART && stop.abort());
+    await expect(bob.files.blob(ref, { signal: stop.signal, onProgress })).rejects.toThrow(/abort/);
+    expect(bob.held()).toBeGreaterThanOrEqual(4);
+    await bob.files.blob(ref);
+    expect(bob.held()).toBe(0);
+  });
+
+  test("a file above the budget is refused with the reason, stays readable for its author, and can be deleted", async () => {
+    const { server, client, users } = stage();
+    users.set("ann", { budget: { bytesMax: 3.5 * PART } });
+    const hub = await server();
+    const [ann, bob, file] = [await client("ann"), await client("bob"), fileOf(6 * PART + 10)];
+    const ref = await ann.files.put(file);
+    await expect(ann.files.uploaded(ref)).rejects.toMatchObject({ code: "WRITE_REFUSED", message: /budget/ });
+    await expect.poll(() => saveState(ann.node).getSnapshot().hasUnsent).toBe(false);
+    expect([await ann.files.status(ref), await bob.files.status(ref)]).toEqual(["refused", "missing"]);
+    expect([await states(ann.files), await same(ann.files.blob(ref), file)]).toEqual([["refused"], true]);
+    await expect(ann.files.evict(ref)).rejects.toEqual(code("NOT_REPLICATED"));
+    await ann.files.delete(ref);
+    await expect.poll(async () => [hub.held(), await states(hub.files)]).toEqual([0, []]);
+    expect([await ann.files.list(), await ann.node.superseded()]).toEqual([[], []]);
+    await ann.files.uploaded(await ann.files.put(fileOf(2 * PART)));
+  });
+
+  test.each(["read", "none"] as const)("a file of a user with the level %s is refused, and can be deleted", async (level) => {
+    const { server, client, users } = stage();
+    users.set("ann", { level });
+    const hub = await server();
+    const [ann, file] = [await client("ann", { offline: true }), fileOf(PART + 1)];
+    const ref = await ann.files.put(file);
+    await ann.connect();
+    await expect.poll(async () => (await ann.node.superseded()).length).toBe(4);
+    await expect(ann.files.uploaded(ref)).rejects.toEqual(code("WRITE_REFUSED"));
+    expect([await ann.files.status(ref), await same(ann.files.blob(ref), file)]).toEqual(["refused", true]);
+    const [item] = await ann.files.list();
+    expect(item).toMatchObject({ id: ref.id, state: "refused" });
+    await ann.files.delete(item as AttachmentRef);
+    await expect(ann.files.put(file)).rejects.toEqual(code("FORBIDDEN"));
+    expect([await ann.node.superseded(), hub.held()]).toEqual([[], 0]);
+  });
+
+  test("a user without the level delete cannot delete", async () => {
+    const { server, client, users } = stage();
+    users.set("ann", { level: "write" });
+    const hub = await server();
+    const ann = await client("ann");
+    const ref = await ann.files.put(fileOf(10));
+    await ann.files.uploaded(ref);
+    await expect(ann.files.delete(ref)).rejects.toEqual(code("FORBIDDEN"));
+    expect([await states(ann.files), hub.held()]).toEqual([["complete"], 2]);
+  });
+
+  test("a deletion that is made offline finishes after a restart and a connection", async () => {
+    const { server, client } = stage();
+    const hub = await server();
+    const ref = await hub.files.put(fileOf(3 * PART));
+    let bob = await client("bob", { offline: true });
+    await bob.files.delete(ref);
+    expect([await states(bob.files), await bob.files.status(ref)]).toEqual([["deleting"], "missing"]);
+    await bob.node.close();
+    bob = await client("bob");
+    await expect.poll(async () => [hub.held(), await states(hub.files), await states(bob.files)]).toEqual([0, [], []]);
+  });
+
+  test("a file that is stored and deleted offline leaves nothing anywhere", async () => {
+    const { server, client } = stage();
+    const hub = await server();
+    const ann = await client("ann", { offline: true });
+    await ann.files.delete(await ann.files.put(fileOf(3 * PART)));
+    await ann.connect();
+    await expect.poll(async () => [await states(ann.files), saveState(ann.node).getSnapshot().hasUnsent]).toEqual([[], false]);
+    expect([hub.held(), await hub.files.list(), await ann.node.superseded()]).toEqual([0, [], []]);
+  });
+
+  test("an encrypted file stays readable after a rotation, and needs its key", async () => {
+    const { server, client } = stage();
+    const hub = await server({ types: [sealedLog] });
+    const [keys, wrong] = [createKeyRing(), createKeyRing()];
+    await Promise.all([keys.rotate(), wrong.rotate()]);
+    const withKeys = (name: string, ring = keys) =>
+      client(name, { types: [] }, { wrap: (type: (typeof attachmentTypes)[0]) => sealed(type, ring) });
+    const [ann, file] = [await withKeys("ann"), fileOf(PART + 5, "diagnosis.pdf")];
+    const ref = await ann.files.put(file);
+    await ann.files.uploaded(ref);
+    await keys.rotate();
+    const bob = await withKeys("bob");
+    expect([await same(bob.files.blob(ref), file), (await bob.files.list())[0]?.name]).toEqual([true, file.name]);
+    expect(new Set([...hub.node.groups()].map(({ type }) => type))).toEqual(new Set(["sealed"]));
+    await expect((await withKeys("eve", wrong)).files.blob(ref)).rejects.toEqual(code("NO_KEY"));
+  });
+});
+
+describe("members", () => {
+  test("a lazy member fetches on demand, and never gives up the only copy", async () => {
+    const { member } = stage();
+    const [desktop, phone] = [await member("desktop"), await member("phone", { replicate: [["notes"]] })];
+    const [own, other] = [fileOf(2 * PART), fileOf(2 * PART)];
+    const [ownRef, otherRef] = [await phone.files.put(own), await desktop.files.put(other)];
+    await expect(phone.files.evict(ownRef)).rejects.toEqual(code("NOT_REPLICATED"));
+    await expect(desktop.files.evict(otherRef)).rejects.toEqual(code("INVALID_OPTIONS"));
+    await phone.node.connect("memory:/desktop");
+    await phone.files.uploaded(ownRef);
+    await expect.poll(() => [desktop.held(), phone.held()]).toEqual([6, 0]);
+    expect(await same(phone.files.blob(ownRef), own)).toBe(true);
+    await phone.files.keep(otherRef);
+    await phone.node.disconnect(desktop.node.id);
+    await expect(phone.files.evict(otherRef)).rejects.toEqual(code("NOT_REPLICATED"));
+    expect(await same(phone.files.blob(otherRef), other)).toBe(true);
+
+    await phone.files.delete(ownRef);
+    expect(await phone.files.list()).toContainEqual(expect.objectContaining({ id: ownRef.id, state: "deleting" }));
+    expect(await states(phone.files)).not.toContain("unfinished");
+    await phone.node.connect("memory:/desktop");
+    await expect.poll(async () => [desktop.held(), await states(desktop.files)]).toEqual([3, ["complete"]]);
+    await phone.files.evict(otherRef);
+    expect([phone.held(), await desktop.node.superseded()]).toEqual([0, []]);
+  });
+});
