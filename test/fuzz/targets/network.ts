@@ -179,7 +179,7 @@ interface Room {
 
 /** An editor on y-websocket: what it sends becomes events that say all of it, or is refused. */
 async function editorTarget(): Promise<Target> {
-  const { awarenessMessage, wire } = await internal<YjsWire>("server/dist/http/documents/yjs-wire.js");
+  const { awarenessMessage, wire } = await internal<YjsWire>("server/dist/cursors/yjs-wire.js");
   const { YjsRoom } = await internal<{
     readonly YjsRoom: new (yjs: object, replica: object, members: () => []) => Room;
   }>("server/dist/http/documents/yjs-room.js");

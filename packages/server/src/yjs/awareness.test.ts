@@ -4,7 +4,7 @@ import { WebSocket } from "ws";
 import { WebsocketProvider } from "y-websocket";
 import { Doc } from "yjs";
 import { startGateway, webSocketClients } from "../http/index.ts";
-import { awarenessMessage } from "../http/documents/yjs-wire.ts";
+import { awarenessMessage } from "../cursors/yjs-wire.ts";
 import { createMemoryNetwork, createNode } from "../index.ts";
 import { webSocketTransport } from "../websocket/index.ts";
 import { awareness, yjsDoc } from "./index.ts";

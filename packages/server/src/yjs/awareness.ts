@@ -4,9 +4,9 @@ import "@coppice/storage/dispose-symbols";
 import type { YjsMutator, YjsView } from "@coppice/crdt/yjs";
 import { type Replica, saveState } from "@coppice/replication";
 import type { Doc } from "yjs";
-import { CursorChannel } from "../http/documents/cursor-channel.ts";
-import { AwarenessTable } from "../http/documents/yjs-awareness.ts";
-import { type AwarenessEntry, GONE } from "../http/documents/yjs-wire.ts";
+import { CursorChannel } from "../cursors/cursor-channel.ts";
+import { AwarenessTable } from "../cursors/yjs-awareness.ts";
+import { type AwarenessEntry, GONE } from "../cursors/yjs-wire.ts";
 
 /** y-websocket and releases up to 0.2.0 forget an editor that has been silent for 30 seconds, so it speaks after at most 15. */
 const CHECK_MS = 5000;

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import * as Y from "yjs";
-import { MESSAGE_SYNC, SYNC_UPDATE, wire } from "../documents/yjs-wire.ts";
+import { MESSAGE_SYNC, SYNC_UPDATE, wire } from "../../cursors/yjs-wire.ts";
 import { READ_TOKEN, serve } from "../gateway.test-support.ts";
 
 const map = lwwMap<string>();

@@ -10,7 +10,7 @@ import { oncePerTurn } from "../server/once-per-turn.ts";
 import { rateLimited } from "../server/rate-limited.ts";
 import { automergeMark, followMark, outdatedCopy } from "./epoch-marks.ts";
 import { versionRefusal } from "./refusals.ts";
-import { tellOtherRooms } from "./room-broadcast.ts";
+import { tellOtherRooms } from "../../cursors/room-broadcast.ts";
 import { followEnd } from "./rooms.ts";
 
 type Content = Record<string, unknown>;

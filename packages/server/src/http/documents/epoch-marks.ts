@@ -9,7 +9,7 @@ import { isRestoredEpoch } from "@coppice/replication/internal";
 import type { GroupId } from "@coppice/storage";
 import { ServerError } from "../../error.ts";
 import { type AnyReplica, type RouteContext, withDeadline } from "../groups/context.ts";
-import { wire } from "./yjs-wire.ts";
+import { wire } from "../../cursors/yjs-wire.ts";
 
 /** The epoch of a group if a restore has started it. */
 export function restoredEpoch(node: Node, id: GroupId): number | undefined {

@@ -15,7 +15,7 @@ import {
   awarenessMessage,
   readAwareness,
   wire,
-} from "./yjs-wire.ts";
+} from "../../cursors/yjs-wire.ts";
 
 class Editor implements YjsClient {
   /** The messages of each write to its socket. */

@@ -1,6 +1,6 @@
 // In a crowd, each awareness message costs a write for every editor, and a read for its echo. So cursors share messages.
 import { DEFLATE_OPTIONS } from "../server/socket-compression.ts";
-import { type AwarenessEntry, GONE, awarenessMessage } from "./yjs-wire.ts";
+import { type AwarenessEntry, GONE, awarenessMessage } from "../../cursors/yjs-wire.ts";
 
 /** In a room with fewer editors no cursor waits. */
 export const CROWD_MIN = 20;

@@ -11,7 +11,7 @@ import {
   SYNC_UPDATE,
   WireReader,
   wire,
-} from "./yjs-wire.ts";
+} from "../../cursors/yjs-wire.ts";
 
 export interface CopyCheckEnvironment {
   readonly yjs: YjsLibrary;

@@ -5,9 +5,9 @@ import { SUBDOCUMENT_MARK } from "@coppice/storage/basics";
 import type * as Yjs from "yjs";
 import { ServerError } from "../../error.ts";
 import type { AnyReplica } from "../groups/context.ts";
-import { CursorChannel } from "./cursor-channel.ts";
+import { CursorChannel } from "../../cursors/cursor-channel.ts";
 import { CROWD_MIN, GatheredCursors } from "./gathered-cursors.ts";
-import { AwarenessTable } from "./yjs-awareness.ts";
+import { AwarenessTable } from "../../cursors/yjs-awareness.ts";
 import type { YjsLibrary } from "./document-formats.ts";
 import { yjsMark } from "./epoch-marks.ts";
 import { everySecond } from "./every-second.ts";
@@ -26,7 +26,7 @@ import {
   awarenessMessage,
   readAwareness,
   wire,
-} from "./yjs-wire.ts";
+} from "../../cursors/yjs-wire.ts";
 
 /** One editor. */
 export interface YjsClient {

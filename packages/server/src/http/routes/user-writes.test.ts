@@ -11,7 +11,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import * as Y from "yjs";
 import { usersOverview } from "../dashboard/users.ts";
-import { MESSAGE_SYNC, SYNC_UPDATE, wire } from "../documents/yjs-wire.ts";
+import { MESSAGE_SYNC, SYNC_UPDATE, wire } from "../../cursors/yjs-wire.ts";
 import { serve } from "../gateway.test-support.ts";
 
 const types = [...builtinTypes, yjsDoc(), automergeDoc()];

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { yjsDoc } from "@coppice/crdt/yjs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
-import { MESSAGE_QUERY_AWARENESS, wire } from "../documents/yjs-wire.ts";
+import { MESSAGE_QUERY_AWARENESS, wire } from "../../cursors/yjs-wire.ts";
 import { type Served, TOKEN, serve } from "../gateway.test-support.ts";
 
 const types = [yjsDoc()];

@@ -16,7 +16,7 @@ import {
   WireReader,
   awarenessMessage,
   wire,
-} from "../documents/yjs-wire.ts";
+} from "../../cursors/yjs-wire.ts";
 
 const types = [...builtinTypes, yjsDoc({ note: "text" })];
 

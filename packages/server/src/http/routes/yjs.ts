@@ -12,7 +12,7 @@ import { groupIdParams } from "../server/schemas.ts";
 import { type CloseCodeOf, GuardedSocket, RECONNECT } from "../server/sockets.ts";
 import { type YjsLibrary, yjsTypesOf } from "../documents/document-formats.ts";
 import { type YjsClient, YjsRoom } from "../documents/yjs-room.ts";
-import { updateIn } from "../documents/yjs-wire.ts";
+import { updateIn } from "../../cursors/yjs-wire.ts";
 
 /** Keystrokes and cursors are not looked into twice. */
 const SMALL_MESSAGE_BYTES = 1024;

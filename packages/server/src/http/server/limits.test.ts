@@ -10,7 +10,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import * as Y from "yjs";
 import { type Served, TOKEN, bytesInUse, serve } from "../gateway.test-support.ts";
-import { MESSAGE_SYNC, SYNC_STEP_1, SYNC_UPDATE, WireReader, wire } from "../documents/yjs-wire.ts";
+import { MESSAGE_SYNC, SYNC_STEP_1, SYNC_UPDATE, WireReader, wire } from "../../cursors/yjs-wire.ts";
 
 const types = [...builtinTypes, yjsDoc({ note: "text" })];
 

@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { yjsDoc } from "@coppice/crdt/yjs";
 import { expect, onTestFinished, test } from "vitest";
 import { type ClientOptions, WebSocket, WebSocketServer } from "ws";
-import { MESSAGE_SYNC, SYNC_STEP_1 } from "../documents/yjs-wire.ts";
+import { MESSAGE_SYNC, SYNC_STEP_1 } from "../../cursors/yjs-wire.ts";
 import { type Served, TOKEN, serve } from "../gateway.test-support.ts";
 import { DEFLATE_OPTIONS, freeZlib } from "./socket-compression.ts";
 

@@ -12,7 +12,7 @@
  * Bytes and texts are a length, then so many bytes.
  */
 import { concatBytes, utf8ToBytes } from "@coppice/replication/internal";
-import { ServerError } from "../../error.ts";
+import { ServerError } from "../error.ts";
 
 export const MESSAGE_SYNC = 0;
 export const MESSAGE_AWARENESS = 1;

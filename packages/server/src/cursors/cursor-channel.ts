@@ -12,7 +12,7 @@
  */
 import { BROADCAST_BYTES_MAX, type Replica, ReplicationError } from "@coppice/replication";
 import { type HiddenPresence, hiddenPresence } from "@coppice/replication/internal";
-import { ServerError } from "../../error.ts";
+import { ServerError } from "../error.ts";
 import { tellOtherRooms } from "./room-broadcast.ts";
 import { awarenessMessages } from "./yjs-awareness.ts";
 import {
