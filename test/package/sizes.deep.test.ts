@@ -27,7 +27,7 @@ const OWN_LIBP2P =
   use("overLibp2p, pairing", "coppice/libp2p-own") +
   use("createLibp2p", "libp2p");
 
-const SERVER_MODULES = /fleet\/(?!start-fleet-browser)|trial\/trial/;
+const SERVER_MODULES = /fleet\/|trial\/trial/;
 const MEMBER_MODULES = /\/(member-protocol|node-services|group-store)\.js|libp2p/;
 /** The libp2p packages that Coppice installs for itself. */
 const OUR_LIBP2P = /\/\.pnpm\/@?libp2p/;
