@@ -1,7 +1,6 @@
 // `createNode`: chooses the role of a node, and adds what members, servers and operators need.
 import { type GroupStorage, createMemberStore } from "@coppice/storage";
 import { loadExpiry, startServer } from "#fleet";
-// For the order, see `index.ts`.
 import { NodeServices } from "./member/node-services.ts";
 import { validateWriteOptions } from "./access/checks.ts";
 import { prepareClient } from "./client/client-role.ts";

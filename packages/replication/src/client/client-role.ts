@@ -1,6 +1,5 @@
 // The role of a node with the option `credential`: it links to one server, which decides its permissions.
 import { type GroupId, type NodeRecord, encodeGroupId, formatGroupId } from "@coppice/storage";
-// For the order, see `index.ts`.
 import { ClientSession } from "./client-session.ts";
 import type { CredentialSource } from "../access/access-options.ts";
 import type { LoginStatus } from "./protocol/own-credentials.ts";

@@ -7,7 +7,6 @@ import {
   encodeGroupId,
   lookalikeOf,
 } from "@coppice/storage";
-// For the order, see `index.ts`.
 import { AccessControl } from "../access/access-control.ts";
 import type { Accounts } from "../serving/accounts/accounts.ts";
 import { ContentChecksums } from "./content-checksums.ts";
