@@ -41,6 +41,7 @@ describe("settings", () => {
     ['{"listen": "/ip4/127.0.0.1/tcp/1"}', "must be a list of strings"],
     ['{"syncInterval": "5 minutes"}', "must be a number of seconds"],
     ['{"allowAny": 1}', "must be true or false"],
+    ['{"budget": {"timeShareMax": null}}', "timeShareMax must be a number"],
     ["{", "is not JSON"],
     ["[]", "must hold an object"],
   ])("refuses the file %s", async (text, message) => {

@@ -3,6 +3,7 @@ import type { CliContext } from "../context.ts";
 import { table } from "../output.ts";
 import { withoutPasswords } from "../without-passwords.ts";
 import { prepare, resolve, withSettings } from "./start.ts";
+import { budgetOptions } from "../../daemon/budget-settings.ts";
 import { settingsOf } from "../../daemon/settings.ts";
 import { jsonLine } from "../../printable.ts";
 
@@ -26,6 +27,7 @@ export function configCommand(program: Command, { streams }: CliContext): void {
     const settings = settingsOf(resolved);
     const { availableTypes, checkDomainTypes } = await import("../../daemon/types.ts");
     checkDomainTypes(settings.domains, await availableTypes());
+    budgetOptions(settings.budget, settings.userBudgets);
     if (settings.data !== undefined || settings.fleet !== undefined) await prepare(resolved);
     if (flags.json === true) {
       const entries = resolved.map(({ name, value, source, isSecret }) => {
