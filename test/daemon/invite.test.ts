@@ -73,6 +73,19 @@ test(
   },
 );
 
+test("a node whose inviter was removed starts without a warning about it", { tags: "deep" }, async () => {
+  const host = await Daemon.start(await temporaryDirectory());
+  const joiner = await Daemon.start(await temporaryDirectory(), "--join", await inviteOf(host, "joiner"));
+  await linked(host, joiner);
+  await host.stop();
+  const removal = await coppice(["members", "remove", host.ready.peerId ?? "", "--force", "--data", joiner.data]);
+  expect(removal).toMatchObject({ status: 0 });
+  await joiner.stop();
+  const again = await Daemon.start(joiner.data);
+  expect(await coppice(["ready", "--data", again.data])).toMatchObject({ status: 0 });
+  expect((await again.stop()).out).not.toContain("NOT_ADMITTED");
+});
+
 async function inviteOf(host: Daemon, label: string): Promise<string> {
   return (await coppice(["invite", "--label", label, "--data", host.data])).out.trim();
 }

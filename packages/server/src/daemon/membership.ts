@@ -47,9 +47,13 @@ export async function openMembership(options: DaemonOptions, log: Log, tokens?: 
     throw new ServerError("INVALID_OPTIONS", `the invite of --join expired at ${ended}; ask for another one`);
   }
   const joined = fresh === undefined ? before : [...before, joinedBy(fresh)];
+  // No setting names an inviter, so an operator could not end the warnings about one that was removed.
+  const isBanned = (address: string): boolean => admission.roll.isBanned(address.replace(/^.*\/p2p\//, ""));
+  const inviters = joined.flatMap(({ addresses }) => addressesForOthers(addresses));
+  const dialled = fresh === undefined ? inviters.filter((address) => !isBanned(address)) : inviters;
   return {
     admission,
-    peers: [...new Set([...options.peers, ...joined.flatMap(({ addresses }) => addressesForOthers(addresses))])],
+    peers: [...new Set([...options.peers, ...dialled])],
     interest: options.interest ?? interestOf(joined),
     networkKey:
       networkKeyFile === undefined
