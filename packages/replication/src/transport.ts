@@ -15,7 +15,7 @@ export interface Link {
   readonly localAddresses?: readonly string[];
   /** Where this node has dialled the peer, if `addresses` lacks that: a forwarded port, for example. Kept for the next run. */
   readonly dialledAt?: string;
-  /** True if this node has dialled the link. A member then requests its open groups at once. */
+  /** @internal True if this node has dialled the link. A member then requests its open groups at once. */
   readonly isDialled?: boolean;
   /** True if the link passes through a relay. */
   readonly isRelayed?: boolean;
@@ -54,7 +54,7 @@ export interface TransportContext {
   readonly events: TransportEvents;
   /** For the transport of `clients`: the id that the node has from its other transport. */
   readonly id?: PeerId | undefined;
-  /** For the transport of `clients`: the addresses of that other transport. */
+  /** @internal For the transport of `clients`: the addresses of that other transport. */
   readonly memberAddresses?: readonly string[] | undefined;
   /** @internal Whether the node is a client. */
   readonly isClient?: boolean;
@@ -119,9 +119,9 @@ export interface Transport {
         /** The member that has said that this node was removed, until it is admitted again. */
         readonly removedBy?: PeerId | undefined;
         onChange(fn: () => void): () => void;
-        /** The node sets this property if it exists. Called when this device leaves its members, or returns after a removal. */
+        /** @internal The node sets this property if it exists. Called when this device leaves its members, or returns after a removal. */
         onDiscard?: (() => void) | undefined;
-        /** The same, when a device has accepted this one's code, and before the two link. */
+        /** @internal The same, when a device has accepted this one's code, and before the two link. */
         onJoin?: (() => void) | undefined;
         /** @internal The same, when this node has accepted the code of another. */
         onAdmit?: (() => void) | undefined;
@@ -130,6 +130,8 @@ export interface Transport {
   /**
    * Whether this node pairs with its peers, is set up to dial them, or only waits for them, which is the default. Of two nodes
    * that were always alone, this tells which one joins the other.
+   *
+   * @internal
    */
   readonly approach?: "waits" | "dials" | "pairs";
   /** @internal Whether a connection to a peer without a link is being made, and is making progress. */

@@ -101,7 +101,7 @@ export interface Attachment {
   received?(link: Link, message: Uint8Array): void;
   /** Called when a dialled peer appears not to admit this node. */
   refused?(peer: PeerId, address: string): void;
-  /** Whether a peer has confirmed that it refuses this node. The pauses between dials then grow to ten minutes. */
+  /** @internal Whether a peer has confirmed that it refuses this node. The pauses between dials then grow to ten minutes. */
   isRefusedBy?(peer: PeerId): boolean;
   /** The transport stops, or has failed to start. */
   detach(): Promise<void>;
@@ -155,9 +155,9 @@ export interface Roll {
   isRemoved(peer: PeerId): boolean;
   /** Whether a peer is neither admitted nor dialled, regardless of the options. */
   isBanned?(peer: PeerId): boolean;
-  /** Secrets that this node shows on each new link, which tell it from earlier copies of its storage. At most 400 bytes. */
+  /** @internal Secrets that this node shows on each new link, which tell it from earlier copies of its storage. At most 400 bytes. */
   readonly passes?: string | undefined;
-  /** Whether a process that shows these passes is refused, although its peer id is admitted. */
+  /** @internal Whether a process that shows these passes is refused, although its peer id is admitted. */
   isFormerCopy?(peer: PeerId, passes: string | undefined): boolean;
   /** Returns all decisions. */
   entries(): readonly RollEntry[];

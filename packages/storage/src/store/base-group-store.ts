@@ -102,6 +102,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     return [...this.#damage];
   }
 
+  /** @internal */
   reportDamageTo(listener: (damage: Damage) => void): void {
     if (!this.#hasOwnListener) this.#damageListener = listener;
   }

@@ -200,6 +200,7 @@ export class Domains implements GroupStorage {
     return [...this.#routes.values()].flatMap(({ store }) => store.lossRecords?.() ?? []);
   }
 
+  /** @internal */
   reportDamageTo(listener: (damage: Damage) => void): void {
     this.#damageListener = listener;
     for (const { store } of this.#routes.values()) store.reportDamageTo?.(listener);

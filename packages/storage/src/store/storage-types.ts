@@ -237,7 +237,7 @@ export interface GroupStorage extends AsyncDisposable {
   foundDamage?(): readonly Damage[];
   /** @internal One for each open backend. */
   lossRecords?(): readonly LossRecord[];
-  /** Sets a listener that stands in for a missing option `onDamage`. A node calls this before `open`. */
+  /** @internal Sets a listener that stands in for a missing option `onDamage`. A node calls this before `open`. */
   reportDamageTo?(listener: (damage: Damage) => void): void;
   /** Opens the backends, takes their writer locks (`LOCKED` when another process holds one). */
   open(options?: { signal?: AbortSignal }): Promise<void>;
