@@ -19,7 +19,7 @@ export interface Heap {
 /** Faster than a thread can fill new memory. */
 const GROWTH_BYTES_PER_MS = 16 * 2 ** 20;
 
-/** For Bun and Deno, which report no fixed limit. */
+/** For Bun and Deno, where nothing is measured. Bun reports no fixed limit. Deno has one, and aborts a node that reaches it. */
 const UNMEASURED: Heap = {
   bytesMax: 4 * 2 ** 30,
   liveBytes: 0,

@@ -264,7 +264,10 @@ export class BaseNode implements AsyncDisposable {
     this.#role.renewCredential();
   }
 
-  /** Calls `fn` whenever a peer connects or disconnects, and returns a function that unsubscribes. */
+  /**
+   * Calls `fn` whenever a peer connects or disconnects, and returns a function that unsubscribes. It does not report the peers that
+   * are connected already, as some may be when `createNode` resolves: `peers()` lists those.
+   */
   onPeer(fn: (event: PeerEvent, peer: PeerId) => void): () => void {
     checkFunction(fn, "onPeer");
     return this.#driver.subscriptions.peers.add(fn);

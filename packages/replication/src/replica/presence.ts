@@ -28,7 +28,8 @@ function userOf(options: PresenceOptions): string | undefined {
 
 /**
  * A small, temporary state for each node in a group, such as a cursor or a name. It is sent immediately and never
- * stored, and is removed when its node leaves, or 15 seconds after its last update.
+ * stored. It needs no updates to stay, and is removed when its node leaves. If a node fails silently, that takes up to 15 seconds
+ * for a member, and 30 for a client.
  */
 export class Presence {
   readonly #environment: PresenceEnvironment;
