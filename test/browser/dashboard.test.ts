@@ -3,7 +3,7 @@
 import { readFile } from "node:fs/promises";
 import { type Server, createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { createNode } from "coppice";
+import { type Value, builtinTypes, createNode, lwwRegister, pnCounter } from "coppice";
 import { checkRows, defineTable, openTable, unchecked } from "coppice/collections";
 import { mountDashboard, webSocketClients } from "coppice/http";
 import { webSocketTransport } from "coppice/websocket";
@@ -166,6 +166,7 @@ describe.skipIf(executable === undefined)(name, () => {
     const overflow = () => page.locator(".scroll").evaluate((box) => box.scrollWidth - box.clientWidth);
     await expect.poll(cells('.tile:visible:has-text("Users") .value')).toEqual(["1"]);
     expect(await page.innerText("main")).not.toMatch(/peers|behind/i);
+    await expect.poll(async () => (await page.innerText("main")).match(/is not done/g)).toHaveLength(1);
     await page.setViewportSize({ width: 360, height: 740 });
     await page.getByText("Show all 1").click();
     await expect
@@ -180,8 +181,8 @@ describe.skipIf(executable === undefined)(name, () => {
       ]);
     expect(await overflow()).toBe(0);
     await page.click(".refusals tbody a");
-    await expect.poll(cells(".rows tbody th")).toEqual(["web", "-3", "web", "12", "web", "c0"]);
-    expect(await cells(".rows thead th")()).toEqual(["project", "id", "title"]);
+    await expect.poll(cells(".rows tbody th")).toEqual(["-3", "12", "c0"]);
+    expect(await cells(".rows thead th")()).toEqual(["id", "title"]);
     expect(await overflow()).toBe(0);
     await page.setViewportSize({ width: 1280, height: 800 });
     expect((await page.locator(".rows").boundingBox())?.width).toBeGreaterThan(1100);
@@ -193,6 +194,55 @@ describe.skipIf(executable === undefined)(name, () => {
     await page.getByRole("button", { name: "Next" }).click();
     await expect.poll(cells(".summary")).toEqual(["101–103 of 103"]);
     expect([await page.locator("main img, main b").count(), problems]).toEqual([0, []]);
+  });
+
+  it("shows dates, bytes and counters at 0 without the table's definition", { tags: "deep" }, async () => {
+    const schema = unchecked<{ team: string; id: string; due?: Date; points?: number }>();
+    const tasks = defineTable({ name: "tasks", key: ["team", "id"], schema, fields: { votes: pnCounter } });
+    const token = "t".repeat(16);
+    const server = createServer((_request, response) => response.end()).listen(0, "127.0.0.1");
+    onTestFinished(() => server.close().closeAllConnections());
+    const access = { identify: (id: string) => ({ id, rules: { write: [["tasks"]] } }) };
+    await using node = await createNode({ types: builtinTypes, access, clients: webSocketClients().attach(server) });
+    await mountDashboard(server, { node, token });
+    const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    await using client = await createNode({
+      credential: "ann",
+      transport: webSocketTransport([`ws://${host}/v1/link`]),
+    });
+    const table = await openTable(client, tasks);
+    table.put({ team: "web", id: "a", due: new Date("2026-01-31T09:30Z"), points: 3 });
+    table.put({ team: "web", id: "b" });
+    table.change(["web", "a"], ({ votes }) => votes.increment(2));
+    const photo = await node.open("photo", lwwRegister<Value>());
+    await photo.mutate((register) => register.set(new Uint8Array(256 * 1024).fill(0xab)));
+    const problems: string[] = [];
+    const page = await newPage(problems);
+    await page.goto(`http://${host}/coppice/#/group/tasks%2F`);
+    await page.fill("#token", token);
+    await page.keyboard.press("Enter");
+    const rows = () => page.locator(".rows tr").allInnerTexts();
+    await expect
+      .poll(rows)
+      .toEqual(["team\tid\tdue\tpoints\tvotes", "web\ta\t2026-01-31 09:30 UTC\t3\t2", "web\tb\t\t\t0"]);
+    await page.setViewportSize({ width: 360, height: 740 });
+    expect(await page.locator(".rows tbody tr:last-child > :visible").allTextContents()).toEqual(["web", "b", "0"]);
+    await page.goto(`http://${host}/coppice/#/group/photo`);
+    await expect.poll(() => page.locator(".json").textContent()).toBe("<256 KiB: ab ab ab ab ab ab ab ab …>");
+    const values: [Value, string][] = [
+      [new Date("2026-01-31T09:00:05Z"), "2026-01-31 09:00:05 UTC"],
+      [new Date("2026-01-31T09:00:00.120Z"), "2026-01-31 09:00:00.120 UTC"],
+      [new Uint8Array(0), "<0 B>"],
+      [Uint8Array.of(0, 255), "<2 B: 00 ff>"],
+      [[2n ** 64n, Number.NaN, -0, []], "[\n  18446744073709551616,\n  NaN,\n  -0,\n  []\n]"],
+      [{ $date: "soon" }, '{\n  "$date": "soon"\n}'],
+      ['{"$bigint":"1"}', '"{\\"$bigint\\":\\"1\\"}"'],
+    ];
+    for (const [value, text] of values) {
+      await photo.mutate((register) => register.set(value));
+      await expect.poll(() => page.locator(".json").textContent()).toBe(text);
+    }
+    expect(problems).toEqual([]);
   });
 
   it("keeps pages of other origins from reading and changing", { tags: "deep" }, async () => {

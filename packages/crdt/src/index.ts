@@ -98,5 +98,6 @@ export type { Encryption, MessageCipher } from "./type.ts";
 export { type Stepwise, stepwise } from "./stepwise/stepwise.ts";
 export { type KeyAges, keyAges } from "./types/key-ages.ts";
 export { addShrunkKeys, mayHaveParts } from "./types/shrunk-keys.ts";
+export { counterFields } from "./types/counter-fields.ts";
 export { keyCollector } from "./types/changed-keys.ts";
 export { ValuePaths } from "./types/value-paths.ts";

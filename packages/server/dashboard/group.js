@@ -1,6 +1,8 @@
 import { h, setText } from "./dom.js";
 import { ago, bytes, count, ends, plain, span } from "./format.js";
+import { peerName } from "./members.js";
 import { rowTable } from "./rows.js";
+import { readValue, valueText } from "./values.js";
 
 const VALUE_LENGTH_MAX = 200_000;
 const ACTORS_MAX = 100;
@@ -8,7 +10,7 @@ const ACTORS_MAX = 100;
 export function groupPage(app, id) {
   const path = `v1/groups/${encodeURIComponent(id)}`;
   const live = h("p", { class: "state", role: "status" });
-  const value = valueView();
+  const value = valueView(id);
   const facts = h("dl", { class: "facts" });
   const vector = h("div", {});
   const members = h("div", {});
@@ -68,9 +70,10 @@ export function groupPage(app, id) {
         setLive,
         () => void loadSoon(),
       );
+      value.setCounters(details.counters ?? []);
       showFacts(facts, details);
       vector.replaceChildren(vectorTable(details.vector));
-      members.replaceChildren(memberList(details.members, app.overview?.peerId));
+      members.replaceChildren(memberList(details.members, app.overview));
     } catch (error) {
       setLive("bad", error.message);
     }
@@ -88,12 +91,13 @@ export function groupPage(app, id) {
 }
 
 /** A table's rows as a table, and any other value as JSON. */
-function valueView() {
+function valueView(id) {
   const json = h("pre", { class: "json", tabindex: "0", "aria-label": "Value" });
-  const rows = rowTable();
+  const rows = rowTable(id);
   const element = h("div", {}, json);
   return {
     element,
+    setCounters: rows.setCounters,
     show(value, type) {
       const shown = type === "rowmap" && rows.show(value) ? rows.element : json;
       if (element.firstChild !== shown) element.replaceChildren(shown);
@@ -109,7 +113,7 @@ function watchValue(path, show, setLive, onChange) {
   let changes = 0;
   const stream = new EventSource(`${path}/watch`);
   stream.addEventListener("value", ({ data }) => {
-    show(JSON.parse(data).value);
+    show(readValue(JSON.parse(data).value));
     setLive("good", changes === 0 ? "Live" : `Live · ${count(changes)} ${changes === 1 ? "change" : "changes"}`);
     changes++;
     onChange();
@@ -129,7 +133,7 @@ function watchValue(path, show, setLive, onChange) {
 }
 
 function pretty(value) {
-  const text = JSON.stringify(value, undefined, 2) ?? "nothing";
+  const text = valueText(value, "") ?? "nothing";
   return text.length <= VALUE_LENGTH_MAX ? text : `${text.slice(0, VALUE_LENGTH_MAX)}\n… and more`;
 }
 
@@ -172,13 +176,13 @@ function vectorTable(vector) {
   return h("div", {}, h("table", { class: "plain" }, h("tbody", {}, ...rows)), more);
 }
 
-function memberList(members, self) {
+function memberList(members, overview) {
   const item = (peer) =>
     h(
       "li",
-      {},
-      h("code", { title: peer }, ends(peer)),
-      peer === self ? h("span", { class: "note" }, " this node") : null,
+      { title: peer },
+      peerName(peer, overview?.members ?? []),
+      peer === overview?.peerId ? h("span", { class: "note" }, " this node") : null,
     );
   return h("ul", { class: "members" }, ...members.map(item));
 }

@@ -15,6 +15,11 @@ export function isAlone({ peers, members, addresses }) {
   return peers.length === 0 && (members.length === 0 ? addresses.length === 0 : members.length === 1);
 }
 
+/** A peer by its name in the member list, or else by the ends of its id. */
+export function peerName(id, members) {
+  return members.find(({ peer }) => peer === id)?.name || h("code", {}, ends(id));
+}
+
 export function memberList({ members, rosterProblems, now }) {
   const rows = members.map(({ peer, name, state, since, behindGroups, version }) =>
     h(

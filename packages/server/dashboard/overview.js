@@ -3,7 +3,7 @@ import { h, setText, svg } from "./dom.js";
 import { feedList } from "./feeds.js";
 import { ago, bytes, count, ends, rate } from "./format.js";
 import { groupsCard } from "./groups.js";
-import { isAlone, memberList } from "./members.js";
+import { isAlone, memberList, peerName } from "./members.js";
 import { refusalList, userList } from "./users.js";
 
 export function overviewPage(app) {
@@ -172,7 +172,7 @@ const PEER_COLUMNS = [
   { name: "Compared", class: "number" },
 ];
 
-function peerTable({ peers, addresses, now }) {
+function peerTable({ peers, members, addresses, now }) {
   if (peers.length === 0) {
     const listening = addresses.length === 0 ? "It has no address for peers." : "It listens at";
     return h(
@@ -183,13 +183,13 @@ function peerTable({ peers, addresses, now }) {
     );
   }
   const rows = peers.map((peer) => {
-    const id = h("code", { title: [peer.id, ...peer.addresses].join("\n") }, ends(peer.id));
+    const title = [peer.id, ...peer.addresses].join("\n");
     const { events, bytesIn, bytesOut, queueBytes, lastSyncAt } = peer;
     const cells = [count(events), bytes(bytesIn), bytes(bytesOut), bytes(queueBytes), ago(lastSyncAt, new Date(now))];
     return h(
       "tr",
       {},
-      h("th", { scope: "row" }, id),
+      h("th", { scope: "row", title }, peerName(peer.id, members)),
       ...cells.map((cell, index) => h("td", { class: PEER_COLUMNS[index + 1].class }, cell)),
     );
   });
@@ -205,8 +205,11 @@ function peerTable({ peers, addresses, now }) {
   );
 }
 
-function noticeList({ notices, now }) {
-  if (notices.length === 0) return h("p", { class: "empty" }, "None since the start.");
+function noticeList({ notices: all, refusals, now }) {
+  // Refused writes have their own card.
+  const notices = all.filter(({ code }) => code !== "WRITE_REFUSED" || refusals.length === 0);
+  if (notices.length === 0)
+    return h("p", { class: "empty" }, all.length === 0 ? "None since the start." : "None besides the refused writes.");
   return h(
     "ol",
     { class: "notices", tabindex: "0", "aria-label": "Notices" },

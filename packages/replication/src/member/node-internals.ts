@@ -1,5 +1,5 @@
 // What the server needs of a node to report on it, and to count repeated requests once.
-import { type AnyCrdtType, VersionVector, unixMs } from "@coppice/crdt";
+import { type AnyCrdtType, VersionVector, counterFields, unixMs } from "@coppice/crdt";
 import { type ExportSource, type GroupId, encodeGroupId, withLookups } from "@coppice/storage";
 import { abortable, nextTurn } from "@coppice/storage/basics";
 import type { AccessControl } from "../access/access-control.ts";
@@ -115,6 +115,12 @@ export class NodeInternals {
     const group = this.#driver.core.groups.view(encodeGroupId(id));
     if (group === undefined) return "";
     return encodeSessionToken(new Map([[group.key, { epoch: group.epoch, vector: new VersionVector() }]]));
+  }
+
+  /** The merged fields of a table's group that are counters; none unless the group is in memory. */
+  counterFields(id: GroupId): string[] {
+    const engine = this.#driver.core.groups.get(encodeGroupId(id))?.engine;
+    return engine?.typeName === "rowmap" ? counterFields(engine.state) : [];
   }
 
   /** Waits until the peers have confirmed everything that this node holds. */

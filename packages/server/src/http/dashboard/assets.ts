@@ -27,6 +27,7 @@ const FILES: readonly (readonly [path: string, file: string, type: keyof typeof 
     "group",
     "rows",
     "keys",
+    "values",
     "refusals",
     "sign-in",
   ].map((name) => [`/dashboard/${name}.js`, `${name}.js`, "js"] as const),

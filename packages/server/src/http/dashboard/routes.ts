@@ -74,6 +74,11 @@ const detailsSchema = exactObject({
   bytesIn: { type: "integer" },
   bytesOut: { type: "integer" },
   comparedAt: { type: ["string", "null"], description: "When a peer was last found to have the same state" },
+  counters: {
+    type: "array",
+    items: { type: "string" },
+    description: "Of a table's group in memory: the fields that are counters, and 0 in a row that lacks them",
+  },
 });
 
 const refusalsSchema = exactObject({
@@ -303,5 +308,6 @@ function details(context: RouteContext, text: string): object {
     bytesIn: status.bytesIn,
     bytesOut: status.bytesOut,
     comparedAt: status.comparedAt === 0 ? null : new Date(status.comparedAt).toISOString(),
+    counters: new NodeInternals(context.node).counterFields(status.id),
   };
 }
