@@ -34,6 +34,11 @@ export const DIFFERENCES = {
       reason: "a corrected result: lost data is an error, so that the doctor does not succeed after a loss",
     },
     {
+      file: "packages/server/src/exports.test.ts",
+      test: "one import of coppice has everything of the packages below",
+      reason: "it lists the names that were marked @internal at the release, and the packages have gained more",
+    },
+    {
       file: "packages/replication/src/client/transfers.test.ts",
       test: "a large write from a client > lets a write of another group pass",
       reason:
