@@ -213,7 +213,8 @@ test("a barrier may count an ephemeral peer, but never in place of a lasting one
   const map = await a.open("x", notes);
   await map.readBarrier({ from: a.peers().length });
   await grove.stop("c");
-  await expect(map.readBarrier({ from: 2, timeoutMs: 200 })).rejects.toMatchObject(TIMEOUT);
+  const message = expect.stringMatching(/2 answered: .*ephemeral/) as string;
+  await expect(map.readBarrier({ from: 2, timeoutMs: 1000 })).rejects.toMatchObject({ ...TIMEOUT, message });
   const fresh = await grove.start("fresh", ["a", "job"]);
   await fresh.caughtUp();
   await expect((await fresh.open("x", notes)).readBarrier({ from: 2, timeoutMs: 200 })).rejects.toMatchObject(TIMEOUT);

@@ -90,7 +90,9 @@ export class ReadBarrier {
     };
     const late = (): Error => {
       const awaited = handle && [...handle.awaited].join(", ");
-      const who = awaited ? `it must also hear from ${awaited}` : whoAnswered(handle);
+      const enoughAnswered = (handle?.answered().length ?? 0) >= level.replicas;
+      const why = enoughAnswered ? ", but some of them are ephemeral, or their writes have not arrived" : "";
+      const who = awaited ? `it must also hear from ${awaited}` : whoAnswered(handle) + why;
       const peers = level.replicas === 1 ? "1 peer" : `${level.replicas} peers`;
       const message = `a read from ${peers} of group ${formatGroupId(this.#name.id)} was not done within ${deadline.timeoutMs} ms; ${who}`;
       return new ReplicationError("TIMEOUT", message);
