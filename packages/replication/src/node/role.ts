@@ -22,6 +22,8 @@ export interface SaveFacts {
   readonly unstored: readonly string[];
   /** A group once for each of its superseded states; absent from the status of a tab that runs a released version. */
   readonly setAside?: readonly string[] | undefined;
+  /** The groups whose writes the server cannot take at present, with its reasons. */
+  readonly obstacles?: readonly (readonly [key: string, reason: string])[] | undefined;
 }
 
 /** Options of `Node.open`. */

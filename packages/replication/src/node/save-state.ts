@@ -26,6 +26,8 @@ export interface SaveState {
    * `hasUnsent`. `node.removeSuperseded` dismisses one.
    */
   readonly setAside: number;
+  /** The server's reason, while it cannot take an unsent write, as for a document above a budget. Otherwise absent. */
+  readonly obstacle?: string;
 }
 
 /** A store for React's `useSyncExternalStore`. The snapshot is the same object until it changes. */
@@ -87,13 +89,15 @@ function scopeOf(of: BaseNode | Replica<unknown, unknown> | Layered): [Role, (ke
 }
 
 function stateOf(
-  { isOnline, hasFailed, unsent, unstored, setAside = [] }: SaveFacts,
+  { isOnline, hasFailed, unsent, unstored, setAside = [], obstacles }: SaveFacts,
   covers: (key: string) => boolean,
 ): SaveState {
+  const obstacle = obstacles?.find(([key]) => covers(key))?.[1];
   const rest = {
     isOnline,
     hasUnsent: unsent.some(covers),
     setAside: setAside.filter(covers).length,
+    ...(obstacle && { obstacle }),
   };
   if (hasFailed) return { status: "not saved", ...rest };
   if (unstored.some(covers)) return { status: "saving", ...rest };

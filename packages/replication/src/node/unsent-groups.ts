@@ -1,5 +1,6 @@
 // Tracks the groups whose local writes are not stored, or not confirmed by a peer.
 import { encodeGroupId } from "@coppice/storage";
+import { NEEDS_KEYS } from "../client/protocol/writes/group-writes.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { Driver } from "./driver.ts";
 import type { Role, SaveFacts } from "./role.ts";
@@ -59,6 +60,10 @@ class UnsentGroups {
       unsent: [...new Set([...unsent.map(({ key }) => key), ...(this.#driver.serverLink?.retention.due ?? [])])],
       unstored: unstored.map(({ key }) => key),
       setAside: this.#driver.setAside.keys,
+      obstacles: unsent.flatMap((group) => {
+        const reason = this.#driver.serverLink?.writes.obstacleOf(group);
+        return reason && reason !== NEEDS_KEYS ? [[group.key, reason] as const] : [];
+      }),
     };
   }
 

@@ -225,7 +225,7 @@ export class Holder {
   #status(): HolderStatus {
     // Only a node of `createNode` keeps track of lags.
     const node: BaseNode & { lags?(): readonly Lag[] } = this.#node;
-    const { isOnline, hasFailed, unsent, setAside } = saveFacts(roleOf(node));
+    const { isOnline, hasFailed, unsent, setAside, obstacles } = saveFacts(roleOf(node));
     return {
       peers: node.peers(),
       addresses: node.addresses(),
@@ -238,7 +238,7 @@ export class Holder {
       owner: this.#driver.serverLink?.writes.authors.owner,
       isFetchingGroups: isFetchingGroups(this.#driver),
       restore: this.#driver.core.role.restores?.report(),
-      save: { isOnline, hasFailed, unsent, setAside },
+      save: { isOnline, hasFailed, unsent, setAside, obstacles },
     };
   }
 }

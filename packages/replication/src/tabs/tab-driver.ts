@@ -213,7 +213,7 @@ export class TabDriver extends Driver {
   }
 
   saveFacts(): SaveFacts {
-    const { isOnline, hasFailed, unsent, setAside } = this.holder.save;
+    const { isOnline, hasFailed, unsent, setAside, obstacles } = this.holder.save;
     const unstored = [...this.copies].flatMap(([key, copy]) => (copy.hasUnstored ? key : []));
     return {
       isOnline,
@@ -221,6 +221,7 @@ export class TabDriver extends Driver {
       unsent: [...unsent, ...unstored],
       unstored,
       setAside,
+      obstacles,
     };
   }
 }

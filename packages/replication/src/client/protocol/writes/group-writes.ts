@@ -8,6 +8,9 @@ import type { Refusal } from "../../../core/wire/messages.ts";
 import type { Backoff } from "../backoff.ts";
 import type { KnownBase } from "./known-base.ts";
 
+/** The only obstacle that is not the server's. */
+export const NEEDS_KEYS = "they must be rebased; open the group with its keys";
+
 export interface GroupWrites {
   readonly epoch: number;
   plan?: Plan | undefined;

@@ -33,7 +33,7 @@ import { fitsNow, isWorthMerging } from "./condensed-documents.ts";
 import { Sender } from "./sender.ts";
 import type { ServerAnswers } from "../server-answers.ts";
 import { keepDeleted } from "../../rebase/deleted-writes.ts";
-import { type Plan, WriteRecords } from "./group-writes.ts";
+import { NEEDS_KEYS, type Plan, WriteRecords } from "./group-writes.ts";
 import { stateAt } from "./known-base.ts";
 import { LostEvents } from "./lost-events.ts";
 import { type Facts, type Step, keepsState, nextStep } from "./next-step.ts";
@@ -292,16 +292,21 @@ export class OwnWrites {
   }
 
   /**
-   * For `inspect`. An obstacle counts until the run that has met it is confirmed. A group that is selected only by a prefix gets no
-   * level of its own; the leader tab of a release does not report that.
+   * For `inspect`. A group that is selected only by a prefix gets no level of its own; the
+   * leader tab of a release does not report that.
    */
   describe(group: Group): Facts & { readonly obstacle: string | false | undefined; readonly needsNoLevel?: boolean } {
-    const oldest = group.engine?.ownRuns()[0];
     return {
       ...this.#factsOf(group),
-      obstacle: oldest && this.#reported.has(oldest) && this.records.of(group).obstacle,
+      obstacle: this.obstacleOf(group),
       needsNoLevel: !this.#core.selection.selections.groups.has(group.key),
     };
+  }
+
+  /** An obstacle counts until the run that has met it is confirmed. */
+  obstacleOf(group: Group): string | false | undefined {
+    const reason = this.records.byKey.get(group.key)?.obstacle;
+    return reason && this.#reported.has(group.engine?.ownRuns()[0] as Run) && reason;
   }
 
   #factsOf(group: Group, answer?: Facts["answer"]): Facts {
@@ -443,8 +448,7 @@ export class OwnWrites {
   #endPlan(group: Group, step: Step): void {
     const record = this.records.of(group);
     record.plan = undefined;
-    if (step === "wait-for-key")
-      this.#reportWaiting(group, (record.obstacle = "they must be rebased; open the group with its keys"));
+    if (step === "wait-for-key") this.#reportWaiting(group, (record.obstacle = NEEDS_KEYS));
   }
 
   onPoint(server: Peer, group: Group, { id, epoch, vector }: PointMessage): void {
