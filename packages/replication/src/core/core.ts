@@ -184,6 +184,7 @@ export class Core {
         this.role.extras?.countEvents(fresh);
         this.role.published?.(group, fresh);
       },
+      stored: (group) => this.housekeeping.largeWrites.changed(group),
       superseded: (state) => this.#effects.superseded?.(state),
       changed: (group) => this.table.changed(group),
       locate: (group) => this.#effects.locate(group),
@@ -229,7 +230,8 @@ export class Core {
         if (group.phase === "deleted") this.presence.forget(group);
         this.role.moved?.(group);
         if (this.selection.takes(group)) this.#sync.antiEntropy.catchUp(group);
-        if (group.phase === "active") this.#noteChange(group);
+        if (group.phase === "active") this.role.changed?.(group);
+        this.housekeeping.largeWrites.changed(group);
         this.#sync.catchUp.moved(group);
         this.#effects.moved(group);
       },
@@ -576,16 +578,11 @@ export class Core {
     this.#publishAndCommit();
     if (this.pipeline.isIdle) this.#resumeLinks();
     for (const group of changed) this.#sync.catchUp.moved(group);
-    for (const group of changed) this.#noteChange(group);
+    for (const group of changed) this.role.changed?.(group);
     this.housekeeping.largeWrites.balance(this.#steadyNow());
     this.#send();
     for (const group of changed) this.#tell(group, false);
     if (!this.steps.isEmpty && !this.pipeline.hasEnded) this.#wake();
-  }
-
-  #noteChange(group: Group): void {
-    this.role.changed?.(group);
-    this.housekeeping.largeWrites.changed(group);
   }
 
   /** A receiver or proxy on this machine is mostly woken on this core, and would wait until the commit is under way. */

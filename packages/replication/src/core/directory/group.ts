@@ -257,7 +257,9 @@ export class Group {
   /** Whether nobody needs more of it than its directory keeps. */
   get canRest(): boolean {
     const isQuiet = this.phase === "deleted" || (this.phase === "stored" && this.failure === undefined);
-    return isQuiet && this.parked === undefined && this.#engine === undefined && this.handles === 0 && this.watchers === 0;
+    return (
+      isQuiet && this.parked === undefined && this.#engine === undefined && this.handles === 0 && this.watchers === 0
+    );
   }
 
   /** What is left of it at rest, when it is not loaded. */

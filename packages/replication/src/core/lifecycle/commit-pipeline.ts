@@ -50,6 +50,8 @@ export interface PipelineEnvironment extends ContentsEnvironment {
   superseded(state: Superseded): void;
   /** A group's digest may have changed. */
   changed(group: Group): void;
+  /** A commit has stored something of a group. */
+  stored(group: Group): void;
   /** Reads where a group's journal ends, then calls `located` or `locateFailed`. */
   locate(group: Group): void;
   notice(code: string, message: string, about?: NoticeSubject): void;
@@ -531,6 +533,7 @@ export class CommitPipeline {
     const holdsBack = failure !== undefined || commit.ticket < this.#environment.syncTicket();
     if (!holdsBack) for (const part of this.#heldBack.splice(0)) this.#finish(part);
     for (const part of commit.parts.values()) {
+      if (failure === undefined) this.#environment.stored(part.group);
       if (!holdsBack) this.#finish(part);
       else {
         // A deletion leaves only once it is stored. Without it, a row that was moved out of its group would be in both places.

@@ -30,7 +30,7 @@ import { type EngineArguments, type EngineEnvironment, GroupEngine } from "../gr
 import type { UnseenWrites } from "../directory/unseen-writes.ts";
 import type { Section } from "../directory/section.ts";
 
-/** So many groups that nobody waits for are read at once on a device. After a start, each may hold a part of a file. */
+/** So many groups that nobody waits for are read or restored at once on a device. After a start, each may hold a part of a file. */
 const DEVICE_LOADS_MAX = 32;
 
 /** The part of a role whose own writes another node may still refuse. A member has none. */
@@ -143,7 +143,8 @@ export class GroupTable {
   constructor(environment: GroupTableEnvironment) {
     this.#environment = environment;
     const { loadsMax } = environment.engine.limits;
-    const othersMax = (): number => (environment.role().largeWrites === undefined ? loadsMax : DEVICE_LOADS_MAX);
+    const othersMax = (): number =>
+      environment.role().largeWrites === undefined ? loadsMax : DEVICE_LOADS_MAX - this.#restoring.size;
     this.#queue = new LoadQueue((group) => environment.read(group), loadsMax, othersMax);
     this.groups = new GroupDirectory((domain) => this.isInterestedIn(domain));
     for (const type of environment.types) this.#types.set(type.name, type.encryption?.keyless ?? type);
@@ -331,8 +332,12 @@ export class GroupTable {
     } catch (error) {
       return this.loadFailed(group, error);
     }
-    this.#restoring.delete(group);
+    this.#endRestore(group);
     this.#activate(group, engine, stored);
+  }
+
+  #endRestore(group: Group): void {
+    if (this.#restoring.delete(group)) this.#queue.next();
   }
 
   /** The code of a type may have been registered while the group was loading. */
@@ -364,7 +369,7 @@ export class GroupTable {
     } catch (error) {
       return this.loadFailed(group, error);
     }
-    this.#restoring.delete(group);
+    this.#endRestore(group);
     // What it reported in earlier turns has found no engine.
     this.#environment.engine.dirty(group.key);
     this.#activate(group, engine, stored);
@@ -402,7 +407,7 @@ export class GroupTable {
     // It was deleted or created anew meanwhile.
     if (group.phase !== "loading") return;
     group.failure = error;
-    this.#restoring.delete(group);
+    this.#endRestore(group);
     this.#loading.delete(group);
     const isUnread = error instanceof StorageError && (error.code === "IO" || error.code === "FULL");
     if (isUnread || isMemoryShort(error)) {
@@ -552,7 +557,7 @@ export class GroupTable {
     this.#environment.pipeline.forget(group);
     this.#active.delete(group);
     this.arrivals.delete(group);
-    this.#restoring.delete(group);
+    this.#endRestore(group);
     this.#loading.delete(group);
     const wasLoading = group.phase === "loading";
     group.restart(epoch, typeName);

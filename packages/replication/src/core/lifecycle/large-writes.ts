@@ -43,7 +43,7 @@ export class LargeWrites {
     this.#environment = environment;
   }
 
-  /** A group was loaded, or has changed. */
+  /** A group was loaded or stored, so its size is known. */
   changed(group: Group): void {
     const isLarge = group.bytes >= WRITE_BYTES_MIN && group.engine?.isDocument === false && isOneWrite(group);
     if (isLarge && this.#environment.rules() !== undefined) this.#groups.add(group);
@@ -69,11 +69,12 @@ export class LargeWrites {
     let room = ROOM_BYTES;
     for (const group of confirmed.sort((a, b) => b.usedAt - a.usedAt))
       if (isUnused(group) && (room -= group.bytes) < 0) this.#environment.evict(group);
+    // A confirmed group leaves once it is stored. While the storage is slower than the link, one write at a time is loaded.
+    const roomMin = room < -ROOM_BYTES ? ROOM_BYTES : 1;
     room = ROOM_BYTES;
     for (const [, group, write] of owed.sort(([a], [b]) => a - b || 0)) {
-      if (room > 0 && group.parked !== undefined) this.#load(group, now);
-      else if (room <= 0 && this.#mayPark(group) && rules.mayPark(group))
-        this.#environment.table.unload(group, write);
+      if (room >= roomMin && group.parked !== undefined) this.#load(group, now);
+      else if (room <= 0 && this.#mayPark(group) && rules.mayPark(group)) this.#environment.table.unload(group, write);
       room -= write.bytes;
     }
   }

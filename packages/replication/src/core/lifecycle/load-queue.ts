@@ -29,15 +29,16 @@ export class LoadQueue {
     if (this.#reading.has(group) || this.#awaited.has(group)) return;
     if (isAwaited) this.#others.delete(group);
     (isAwaited ? this.#awaited : this.#others).add(group);
-    this.#next();
+    this.next();
   }
 
   /** The group was read, or could not be. */
   done(group: Group): void {
-    if (this.#reading.delete(group)) this.#next();
+    if (this.#reading.delete(group)) this.next();
   }
 
-  #next(): void {
+  /** Begins the reads for which there is room. */
+  next(): void {
     while (this.#reading.size < this.#max) {
       const group = this.#nextAwaited() ?? (this.#reading.size < this.#othersMax() ? this.#nextOther() : undefined);
       if (group === undefined) return;

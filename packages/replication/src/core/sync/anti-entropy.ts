@@ -169,7 +169,8 @@ export class AntiEntropy {
 
   /** Sends a peer the own version vector of a group. `cells`: see `encodeVector`. */
   tell(peer: Peer, group: Group, intent: VectorIntent, cells?: number): void {
-    if (group.hasJournalTail && !group.parked) return this.#core.load(group, () => this.tell(peer, group, intent, cells));
+    if (group.hasJournalTail && !group.parked)
+      return this.#core.load(group, () => this.tell(peer, group, intent, cells));
     if (intent === "ask" && this.isJoining(group))
       return this.#large.postpone(group, () => this.tell(peer, group, intent, cells));
     this.#core.respond(group, () => {

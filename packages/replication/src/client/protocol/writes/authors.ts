@@ -216,7 +216,9 @@ export class Authors {
     if (parked && this.#ofNextLogin?.has(nameOf(group.key, { actor: parked.actor, firstSeq: parked.seq }))) return;
     if (engine === undefined) return void (this.#outbox.edit(group).author ??= user);
     if (mayBeRecreated(group)) this.#outbox.edit(group).deleter ??= user;
-    const runs = [...engine.recentOwnRuns(), ...engine.ownRuns()].filter((run) => this.#ofNextLogin?.has(nameOf(group.key, run)) !== true);
+    const runs = [...engine.recentOwnRuns(), ...engine.ownRuns()].filter(
+      (run) => this.#ofNextLogin?.has(nameOf(group.key, run)) !== true,
+    );
     const unconfirmed = engine.ownRuns().filter((run) => this.#ofNextLogin?.has(nameOf(group.key, run)) === true);
     const last = new Map(runs.map(({ actor, lastSeq }) => [actor, lastSeq]));
     // A recent run may join several, and then has the name of the first.

@@ -22,6 +22,7 @@ export const RETAINED_BATCH = "r";
 
 /** Each checkpoint stores the index, so runs share a row of it up to this size or age. */
 const BATCH_BYTES = 8 * 1024;
+const LARGE_BYTES = 64 * 1024;
 const BATCH_MS = 3_600_000;
 const KEPT_MS = 7 * 24 * 3_600_000 + BATCH_MS;
 const GROUP_BYTES_MAX = 1024 * 1024;
@@ -63,6 +64,8 @@ export class RetainedRuns {
   readonly groups: Map<string, Retained> = new Map();
   readonly #core: CoreEnvironment;
   readonly #environment: RetainedRunsEnvironment;
+  /** The large batches that the last commit has stored. An upload leaves no quiet moment for `sweep` to free them. */
+  readonly #large: Batch[] = [];
 
   constructor(core: CoreEnvironment, environment: RetainedRunsEnvironment) {
     this.#core = core;
@@ -142,7 +145,14 @@ export class RetainedRuns {
 
   /** Adds to a commit the runs that it takes out of the journal, and the removal of those whose group it ends. */
   committing({ parts, changes }: Omit<Commit, "ticket">): void {
-    for (const [{ key }, { snapshot, end }] of parts) if ((snapshot ?? end) !== undefined) this.#store(key);
+    if (this.#core.storage.failure === undefined)
+      for (const batch of this.#large.splice(0)) if (batch.fresh.length === 0) batch.runs = undefined;
+    for (const [{ key }, { snapshot, end }] of parts) {
+      if ((snapshot ?? end) === undefined) continue;
+      const changed = this.groups.get(key)?.batches.filter(({ fresh }) => fresh.length > 0) ?? [];
+      this.#large.push(...changed.filter(({ bytes }) => bytes >= LARGE_BYTES));
+      this.#store(key);
+    }
     for (const id of changes.forgotten) this.#store(encodeGroupId(id));
     for (const { id } of changes.deletions) this.#store(encodeGroupId(id));
   }
