@@ -112,7 +112,8 @@ async function disk(kind: Kind): Promise<Row[]> {
   await reader.ask("read", { ref });
   const readMs = performance.now();
   await writer.ask("delete", { ref });
-  const fullest = (): number => Math.max(...["hub", "writer", "reader"].map((name) => stage.diskBytes(name))) / ref.size;
+  const fullest = (): number =>
+    Math.max(...["hub", "writer", "reader"].map((name) => stage.diskBytes(name))) / ref.size;
   const ms = await timeUntil(() => fullest() < 0.2, 150_000);
   return [
     ["upload without a limit", 1e5 / (uploadedMs - startMs), "MB/s"],

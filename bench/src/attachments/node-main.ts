@@ -30,7 +30,11 @@ let peakBytes = 0;
 async function startClientOrServer({ directory, linePort, port }: Start): Promise<BaseNode> {
   const common = { types: [...attachmentTypes, sealedLog], storage: levelStorage(directory) };
   if (port === undefined)
-    return createClient({ ...common, credential: "ann", transport: webSocketTransport([`ws://127.0.0.1:${linePort}/`]) });
+    return createClient({
+      ...common,
+      credential: "ann",
+      transport: webSocketTransport([`ws://127.0.0.1:${linePort}/`]),
+    });
   const clients = webSocketClients();
   const identify = (id: string) => ({ id, rules: { delete: [["photos"], ["notes"]] } });
   const server = await createNode({ ...common, clients, access: { identify } });
@@ -70,7 +74,11 @@ answerCommands({
   async start(start: Start) {
     node = await (start.kind.endsWith("client") ? startClientOrServer(start) : startPaired(start));
     const isSealed = start.kind === "sealed client" && start.port === undefined;
-    files = await openAttachments(node, ["photos"], isSealed ? { wrap: (type) => sealed(type, [new Uint8Array(32)]) } : {});
+    files = await openAttachments(
+      node,
+      ["photos"],
+      isSealed ? { wrap: (type) => sealed(type, [new Uint8Array(32)]) } : {},
+    );
   },
   invite: () => devices.invite(),
   join: ({ code }: { code: string }) => devices.join(code).then(() => {}),

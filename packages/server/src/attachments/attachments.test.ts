@@ -19,25 +19,36 @@ async function alone(options = {}) {
 }
 
 describe("on one node", () => {
-  test.each([0, 1, PART - 1, PART, PART + 1, 3 * PART + 7])("a file of %i bytes is read as it was stored", async (size) => {
-    await using device = await alone();
-    const file = fileOf(size, "Zoë 😀.jpg");
-    const progress: number[] = [];
-    const stored = await device.files.put(file, { onProgress: ({ doneBytes }) => progress.push(doneBytes) });
-    const ref = JSON.parse(JSON.stringify(stored)) as AttachmentRef;
-    expect(ref).toEqual({ id: stored.id, size, type: "image/jpeg", name: "Zoë 😀.jpg", hash: stored.hash });
-    expect([isAttachmentRef(ref), progress.at(-1) ?? 0]).toEqual([true, size]);
-    const read = await device.files.blob(ref);
-    expect([await same(read, file), read.name, read.type]).toEqual([true, file.name, file.type]);
-    for (const [start, end] of [[0, 1], [PART - 3, PART + 3], [PART, 2 * PART], [size, size], [5, 2], [size + 9], [1, 1e12]])
-      expect((await range(device.files, ref, start, end)).equals(file.content.slice(start, end))).toBe(true);
-    expect(await device.files.list()).toEqual([{ ...ref, state: "complete", createdAt: expect.any(Number) }]);
-    await device.files.delete(ref);
-    expect([await device.files.list(), await device.files.status(ref)]).toEqual([[], "missing"]);
-    await expect(device.files.blob(ref)).rejects.toEqual(code("GROUP_DELETED"));
-    await device.files.delete(ref);
-    expect(await device.files.list()).toEqual([]);
-  });
+  test.each([0, 1, PART - 1, PART, PART + 1, 3 * PART + 7])(
+    "a file of %i bytes is read as it was stored",
+    async (size) => {
+      await using device = await alone();
+      const file = fileOf(size, "Zoë 😀.jpg");
+      const progress: number[] = [];
+      const stored = await device.files.put(file, { onProgress: ({ doneBytes }) => progress.push(doneBytes) });
+      const ref = JSON.parse(JSON.stringify(stored)) as AttachmentRef;
+      expect(ref).toEqual({ id: stored.id, size, type: "image/jpeg", name: "Zoë 😀.jpg", hash: stored.hash });
+      expect([isAttachmentRef(ref), progress.at(-1) ?? 0]).toEqual([true, size]);
+      const read = await device.files.blob(ref);
+      expect([await same(read, file), read.name, read.type]).toEqual([true, file.name, file.type]);
+      for (const [start, end] of [
+        [0, 1],
+        [PART - 3, PART + 3],
+        [PART, 2 * PART],
+        [size, size],
+        [5, 2],
+        [size + 9],
+        [1, 1e12],
+      ])
+        expect((await range(device.files, ref, start, end)).equals(file.content.slice(start, end))).toBe(true);
+      expect(await device.files.list()).toEqual([{ ...ref, state: "complete", createdAt: expect.any(Number) }]);
+      await device.files.delete(ref);
+      expect([await device.files.list(), await device.files.status(ref)]).toEqual([[], "missing"]);
+      await expect(device.files.blob(ref)).rejects.toEqual(code("GROUP_DELETED"));
+      await device.files.delete(ref);
+      expect(await device.files.list()).toEqual([]);
+    },
+  );
 
   test("a reader cannot change the stored bytes", async () => {
     await using device = await alone();
@@ -67,13 +78,26 @@ describe("on one node", () => {
     const { files, node } = device;
     const ref = await files.put(fileOf(10));
     const count = [...node.groups()].length;
-    const changes = [{ id: "index" }, { id: 1 }, { size: -1 }, { size: 1.5 }, { size: "10" }, { hash: "" }, { type: null }];
-    for (const bad of [undefined, null, "text", ...changes.map((change) => ({ ...ref, ...change }))] as AttachmentRef[]) {
+    const changes = [
+      { id: "index" },
+      { id: 1 },
+      { size: -1 },
+      { size: 1.5 },
+      { size: "10" },
+      { hash: "" },
+      { type: null },
+    ];
+    for (const bad of [
+      undefined,
+      null,
+      "text",
+      ...changes.map((change) => ({ ...ref, ...change })),
+    ] as AttachmentRef[]) {
       expect(isAttachmentRef(bad)).toBe(false);
       for (const call of [files.blob(bad), files.status(bad), files.keep(bad), files.uploaded(bad)])
         await expect(call).rejects.toEqual(code("INVALID_REFERENCE"));
     }
-    await expect(files.delete({ id: "index", size: 0 })).rejects.toEqual(code("INVALID_REFERENCE"));
+    await expect(files.delete({ ...ref, id: "index" })).rejects.toEqual(code("INVALID_REFERENCE"));
     for (const call of [files.blob({ ...ref, size: 2 ** 50 }), files.delete({ ...ref, size: 2 ** 50 })])
       await expect(call).rejects.toEqual(code("ATTACHMENT_TOO_LARGE"));
     for (const size of [0, 9, 11, 5 * PART])
@@ -118,7 +142,9 @@ describe("on one node", () => {
     await expect(device.files.put(fileOf(9 * PART), options)).rejects.toThrow("enough");
     const file = fileOf(9 * PART);
     const slice = (start: number, end: number) =>
-      start < 3 * PART ? Blob.prototype.slice.call(file, start, end) : { arrayBuffer: () => Promise.reject(new Error("gone")) };
+      start < 3 * PART
+        ? Blob.prototype.slice.call(file, start, end)
+        : { arrayBuffer: () => Promise.reject(new Error("gone")) };
     await expect(device.files.put(Object.assign(file, { slice }))).rejects.toThrow("gone");
     expect([await device.files.list(), [...device.node.groups()].length]).toEqual([[], 1]);
   });
@@ -217,22 +243,25 @@ describe("clients", () => {
     await ann.files.uploaded(await ann.files.put(fileOf(2 * PART)));
   });
 
-  test.each(["read", "none"] as const)("a file of a user with the level %s is refused, and can be deleted", async (level) => {
-    const { server, client, users } = stage();
-    users.set("ann", { level });
-    const hub = await server();
-    const [ann, file] = [await client("ann", { offline: true }), fileOf(PART + 1)];
-    const ref = await ann.files.put(file);
-    await ann.connect();
-    await expect.poll(async () => (await ann.node.superseded()).length).toBe(4);
-    await expect(ann.files.uploaded(ref)).rejects.toEqual(code("WRITE_REFUSED"));
-    expect([await ann.files.status(ref), await same(ann.files.blob(ref), file)]).toEqual(["refused", true]);
-    const [item] = await ann.files.list();
-    expect(item).toMatchObject({ id: ref.id, state: "refused" });
-    await ann.files.delete(item as AttachmentRef);
-    await expect(ann.files.put(file)).rejects.toEqual(code("FORBIDDEN"));
-    expect([await ann.node.superseded(), hub.held()]).toEqual([[], 0]);
-  });
+  test.each(["read", "none"] as const)(
+    "a file of a user with the level %s is refused, and can be deleted",
+    async (level) => {
+      const { server, client, users } = stage();
+      users.set("ann", { level });
+      const hub = await server();
+      const [ann, file] = [await client("ann", { offline: true }), fileOf(PART + 1)];
+      const ref = await ann.files.put(file);
+      await ann.connect();
+      await expect.poll(async () => (await ann.node.superseded()).length).toBe(4);
+      await expect(ann.files.uploaded(ref)).rejects.toEqual(code("WRITE_REFUSED"));
+      expect([await ann.files.status(ref), await same(ann.files.blob(ref), file)]).toEqual(["refused", true]);
+      const [item] = await ann.files.list();
+      expect(item).toMatchObject({ id: ref.id, state: "refused" });
+      await ann.files.delete(item as AttachmentRef);
+      await expect(ann.files.put(file)).rejects.toEqual(code("FORBIDDEN"));
+      expect([await ann.node.superseded(), hub.held()]).toEqual([[], 0]);
+    },
+  );
 
   test("a user without the level delete cannot delete", async () => {
     const { server, client, users } = stage();
@@ -263,7 +292,9 @@ describe("clients", () => {
     const ann = await client("ann", { offline: true });
     await ann.files.delete(await ann.files.put(fileOf(3 * PART)));
     await ann.connect();
-    await expect.poll(async () => [await states(ann.files), saveState(ann.node).getSnapshot().hasUnsent]).toEqual([[], false]);
+    await expect
+      .poll(async () => [await states(ann.files), saveState(ann.node).getSnapshot().hasUnsent])
+      .toEqual([[], false]);
     expect([hub.held(), await hub.files.list(), await ann.node.superseded()]).toEqual([0, [], []]);
   });
 
@@ -286,6 +317,17 @@ describe("clients", () => {
 });
 
 describe("members", () => {
+  test("a file is deleted by an offline member that has only its reference", async () => {
+    const { member } = stage();
+    const [desktop, laptop] = [await member("desktop"), await member("laptop")];
+    const ref = await desktop.files.put(fileOf(2 * PART));
+    await laptop.files.delete(ref);
+    expect(await states(laptop.files)).toEqual(["deleting"]);
+    await laptop.node.connect("memory:/desktop");
+    for (const { files, held } of [desktop, laptop])
+      await expect.poll(async () => [held(), await states(files)]).toEqual([0, []]);
+  });
+
   test("a lazy member fetches on demand, and never gives up the only copy", async () => {
     const { member } = stage();
     const [desktop, phone] = [await member("desktop"), await member("phone", { replicate: [["notes"]] })];

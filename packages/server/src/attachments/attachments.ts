@@ -141,7 +141,7 @@ export class Attachments implements Disposable {
       return hash;
     } catch (error) {
       // If the deletion fails too, the file stays in the list.
-      await recorded.then(() => deleteFile(groups, file.id, 0)).catch(() => {});
+      await recorded.then(() => deleteFile(groups, entry)).catch(() => {});
       throw error;
     } finally {
       (await opening.catch(() => undefined))?.close();
@@ -212,7 +212,8 @@ export class Attachments implements Disposable {
 
   /**
    * Resolves once another node has confirmed all that this device has written of a file. Offline, it waits. Rejects with
-   * `WRITE_REFUSED` and the reason if the server refuses a part, and with `GROUP_DELETED`.
+   * `WRITE_REFUSED` and the reason if the server refuses a part, and with `GROUP_DELETED`. It rejects with `NOT_REPLICATED` if
+   * the server cannot take a part at present; the upload then continues once the cause is removed.
    */
   async uploaded(ref: AttachmentRef, options: TransferOptions = {}): Promise<void> {
     checkNames("uploaded", options, TRANSFER);
@@ -254,11 +255,12 @@ export class Attachments implements Disposable {
    * Permanently deletes a file on every node. It takes a reference, or an item of {@link list}. Offline, the deletion finishes
    * at the next connection. A client needs the access level `delete` (`FORBIDDEN`).
    */
-  async delete(ref: Pick<AttachmentRef, "id" | "size">, options: Pick<TransferOptions, "signal"> = {}): Promise<void> {
+  async delete(ref: AttachmentRef, options: Pick<TransferOptions, "signal"> = {}): Promise<void> {
     checkNames("delete", options, SIGNAL);
     checkFields(ref, ["id", "size"]);
     checkSize(ref.size, ATTACHMENT_BYTES_MAX);
-    await deleteFile(this.#groups, ref.id, ref.size, options.signal);
+    // An unfinished file has no hash.
+    await deleteFile(this.#groups, { ...ref, hash: isText(ref.hash) ? ref.hash : "" }, options.signal);
   }
 
   /** Resolves to all files below the id, the oldest first, without fetching them. Offline, it lists what this device knows. */

@@ -71,7 +71,7 @@ export class Background {
     const entries = entriesOf(index);
     // With fewer groups it is an interrupted download, which the next read continues.
     for (const { id, size } of entries) if ((held.get(id) ?? 0) > countParts(size)) this.follow(id, size);
-    for (const { id, state } of entries) if (state === "deleting") await deleteFile(groups, id, 0, signal);
+    for (const entry of entries) if (entry.state === "deleting") await deleteFile(groups, entry, signal);
   }
 
   close(): void {

@@ -1,5 +1,9 @@
 /** Codes of {@link AttachmentError}; `docs/reference/errors.md` has the remedy for each. */
-export type AttachmentErrorCode = "ATTACHMENT_DAMAGED" | "ATTACHMENT_TOO_LARGE" | "INVALID_REFERENCE" | "UNKNOWN_MANIFEST";
+export type AttachmentErrorCode =
+  | "ATTACHMENT_DAMAGED"
+  | "ATTACHMENT_TOO_LARGE"
+  | "INVALID_REFERENCE"
+  | "UNKNOWN_MANIFEST";
 
 /** An error of an attachment or its reference. Errors of the node keep their classes. */
 export class AttachmentError extends Error {

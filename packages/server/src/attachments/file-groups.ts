@@ -101,7 +101,8 @@ export class FileGroups {
   /** Resolves to the value of a part once it has arrived. A part that was refused is read from its set-aside state. */
   async read(id: string, name: PartName, signal: AbortSignal | undefined): Promise<unknown> {
     const partId = this.partId(id, name);
-    const refused = async (): Promise<unknown> => (await this.node.readSuperseded(partId, 1, undefined, this.#partType))?.value;
+    const refused = async (): Promise<unknown> =>
+      (await this.node.readSuperseded(partId, 1, undefined, this.#partType))?.value;
     const kept = await refused();
     if (kept !== undefined) return kept;
     using part = await this.open(id, name, signal);

@@ -79,7 +79,11 @@ async function openSynced(groups: FileGroups, signal: AbortSignal | undefined): 
 }
 
 /** Deletes a file as far as that is possible now. Its entry stays as `deleting` until no part can be left. */
-export async function deleteFile(groups: FileGroups, id: string, size: number, signal?: AbortSignal): Promise<void> {
+export async function deleteFile(
+  groups: FileGroups,
+  { id, size, hash }: Pick<AttachmentRef, "id" | "size" | "hash">,
+  signal?: AbortSignal,
+): Promise<void> {
   using index = await openSynced(groups, signal);
   const entry = index && entryOf(index, id);
   const wasRefused = await discardRefused(groups, id);
@@ -87,7 +91,8 @@ export async function deleteFile(groups: FileGroups, id: string, size: number, s
     if (wasRefused && entry === undefined) return;
     throw new ReplicationError("FORBIDDEN", `deleting the attachment ${id} needs the access level delete`);
   }
-  const known = { ...(entry ?? leftOver(id)), size: Math.max(entry?.size ?? 0, size) };
+  // The reference may have arrived before the entry.
+  const known = { ...(entry ?? leftOver(id)), size: Math.max(entry?.size ?? 0, size), hash: entry?.hash || hash };
   if (entry?.state !== "deleting") await record(index, { ...known, state: "deleting" });
   const wasOnline = groups.saveState(groups.indexId).isOnline;
   const [parts, manifest] = [groups.partIds(id, known.size), groups.partId(id, "manifest")];

@@ -3,7 +3,13 @@
  *
  * @module
  */
-export { type Attachments, type AttachmentsOptions, type PutOptions, type ReadOptions, openAttachments } from "./attachments.ts";
+export {
+  type Attachments,
+  type AttachmentsOptions,
+  type PutOptions,
+  type ReadOptions,
+  openAttachments,
+} from "./attachments.ts";
 export { AttachmentError, type AttachmentErrorCode } from "./error.ts";
 export { attachmentTypes } from "./file-groups.ts";
 export type { ListedAttachment } from "./file-index.ts";

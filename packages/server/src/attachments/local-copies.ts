@@ -1,6 +1,6 @@
 // Decides which files stay on a device that holds only the groups that it selects.
 import "@coppice/storage/dispose-symbols";
-import { type Node, ReplicationError, saveState } from "@coppice/replication";
+import { type Node, ReplicationError, type SaveState, saveState } from "@coppice/replication";
 import { checkAborted } from "@coppice/storage/basics";
 import { ignoring } from "./error.ts";
 import { type FileGroups, until } from "./file-groups.ts";
@@ -11,6 +11,13 @@ import type { TransferOptions } from "./transfer.ts";
 /** The codes with which `forget` leaves a group alone: it is pinned or open, has unsent writes, or is gone. */
 const STAYS = ["INVALID_OPTIONS", "NOT_REPLICATED", "UNKNOWN_GROUP"];
 const WIDTH = 8;
+
+/** The server cannot roll back an encrypted write, so it lets one wait for which it has no room. */
+function isSent(id: string, { hasUnsent, obstacle }: SaveState): boolean {
+  if (obstacle === undefined) return !hasUnsent;
+  const remedy = "The upload continues once the cause is removed, unless you delete the file";
+  throw new ReplicationError("NOT_REPLICATED", `the attachment ${id} waits on this device: ${obstacle}. ${remedy}`);
+}
 
 export class LocalCopies {
   readonly #groups: FileGroups;
@@ -47,7 +54,7 @@ export class LocalCopies {
       if (getSnapshot().hasUnsent) {
         // A refused write to an encrypted group is set aside only while the group is open with its keys.
         using _ = index < count ? await groups.open(id, index, signal) : undefined;
-        await until(manifest, signal, () => !getSnapshot().hasUnsent, subscribe);
+        await until(manifest, signal, () => isSent(id, getSnapshot()), subscribe);
       }
       checkAborted(signal);
       await checkAccepted();
@@ -80,7 +87,10 @@ export class LocalCopies {
       throw new ReplicationError("INVALID_OPTIONS", message);
     }
     const onlyCopy = (): ReplicationError =>
-      new ReplicationError("NOT_REPLICATED", `no other node is known to have the attachment ${id}; connect, and try again`);
+      new ReplicationError(
+        "NOT_REPLICATED",
+        `no other node is known to have the attachment ${id}; connect, and try again`,
+      );
     if (!this.#isSafe(id)) throw onlyCopy();
     // A client relies on its server. The device that has confirmed a member's file may be lost by now.
     const member = groups.node.login === undefined && "holders" in groups.node ? (groups.node as Node) : undefined;

@@ -31,7 +31,8 @@ export function stage() {
     onTestFinished(() => node.close().catch(() => {}));
     const files = await openAttachments(node, PREFIX, layer);
     /** The parts and manifests with content. */
-    const held = () => [...node.groups({ prefix: PREFIX })].filter(({ id, events }) => id.length === 4 && events > 0).length;
+    const held = () =>
+      [...node.groups({ prefix: PREFIX })].filter(({ id, events }) => id.length === 4 && events > 0).length;
     return { node, files, held };
   };
   const identify = (id: string) => {

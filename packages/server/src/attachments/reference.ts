@@ -62,7 +62,10 @@ export function checkFields(value: unknown, names?: readonly string[]): void {
 export function checkSize(size: number, bytesMax: number): void {
   if (size <= bytesMax) return;
   const remedy = bytesMax < ATTACHMENT_BYTES_MAX ? "raise the option bytesMax" : "keep it in an object store";
-  throw new AttachmentError("ATTACHMENT_TOO_LARGE", `the file has ${size} bytes, and the limit is ${bytesMax}; ${remedy}`);
+  throw new AttachmentError(
+    "ATTACHMENT_TOO_LARGE",
+    `the file has ${size} bytes, and the limit is ${bytesMax}; ${remedy}`,
+  );
 }
 
 /** An object URL has the origin of its page. So a file gets its author's type only if a browser runs no script in it. */

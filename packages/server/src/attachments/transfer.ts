@@ -20,8 +20,10 @@ export interface TransferOptions {
   readonly onProgress?: ((progress: AttachmentProgress) => void) | undefined;
 }
 
-/** Parts that are under way at once. One more would be sent again after each break. */
-const WIDTH = 2;
+/** Parts that a reader has under way. A break repeats them, and other downloads wait behind them. */
+const READ_WIDTH = 2;
+/** Parts that are being stored at once, so that they share commits. */
+const WRITE_WIDTH = 8;
 
 /** `open` asks the peers about a new group, and a dead link answers only by a timeout. So many groups share one wait. */
 const OPENED_TOGETHER = 512;
@@ -59,7 +61,8 @@ export async function writeFile(
   };
   try {
     open("manifest");
-    for await (const doneBytes of inOrder(0, count, WIDTH, writePart)) onProgress?.({ doneBytes, totalBytes: blob.size });
+    for await (const doneBytes of inOrder(0, count, WRITE_WIDTH, writePart))
+      onProgress?.({ doneBytes, totalBytes: blob.size });
     await ready;
     await write("manifest", manifest.bytes);
     return await manifest.hash();
@@ -84,7 +87,7 @@ export async function* readRange(
   const first = Math.floor(start / PART_BYTES);
   const manifest = groups.read(ref.id, "manifest", signal).then((value) => Manifest.of(ref, value));
   // The first parts are requested with the manifest, which saves a small file one of two round trips.
-  const parts = inOrder(first, start < end ? countParts(end) : first, WIDTH, async (index) => {
+  const parts = inOrder(first, start < end ? countParts(end) : first, READ_WIDTH, async (index) => {
     const [checked, value] = await Promise.all([manifest, groups.read(ref.id, index, signal)]);
     const part = await checked.check(ref, index, value);
     return part.slice(Math.max(0, start - index * PART_BYTES), end - index * PART_BYTES);
