@@ -1,18 +1,21 @@
 // The list itself. A device that clears it deletes only what it has seen: one that holds more sets its copy aside.
 import { randomUUID } from "node:crypto";
 import { type Node, type SupersededGroup, lwwMap } from "coppice";
+import type { AttachmentRef } from "coppice/attachments";
 import { type KeyRing, reseal, sealStatus, sealed } from "coppice/sealed";
+import type { Files } from "./files.ts";
 
 export interface Item {
   readonly text: string;
   readonly done: boolean;
+  readonly file?: AttachmentRef;
 }
 
 export interface List {
   /** With their ids, the oldest first. */
   items(): [string, Item][];
   add(text: string): Promise<unknown>;
-  /** Undefined deletes the item. */
+  /** Undefined deletes the item. A file that the item no longer has is deleted too. */
   change(id: string, item: Item | undefined): Promise<unknown>;
   clear(): Promise<void>;
   /** Removes the copies that are set aside. With `restores`, their items return to the list first. */
@@ -25,7 +28,11 @@ export const LIST_ID: string[] = ["todo", "items"];
 export const itemMap: ReturnType<typeof lwwMap<Item>> = lwwMap<Item>();
 export const SET_ASIDE = "Another device cleared the list without having seen all of it. Type /restore or /discard.";
 
-export async function openList(node: Node, ring: KeyRing, print: (line: string) => void): Promise<List> {
+function describe({ text, done, file }: Item): string {
+  return `[${done ? "x" : " "}] ${text}${file ? ` (${file.name}, ${file.size} bytes)` : ""}`;
+}
+
+export async function openList(node: Node, ring: KeyRing, files: Files, print: (line: string) => void): Promise<List> {
   const type = sealed(itemMap, ring);
   // The list may arrive before its new key does.
   const open = () => node.open(LIST_ID, type, { allowLocked: true, recreate: true });
@@ -33,7 +40,7 @@ export async function openList(node: Node, ring: KeyRing, print: (line: string) 
   const items = () => Object.entries(list.value()).toSorted(([one], [other]) => (one < other ? -1 : 1));
   const show = (): void => {
     print(`To do (${items().length}):`);
-    items().forEach(([, item], index) => print(`  ${index + 1}. [${item.done ? "x" : " "}] ${item.text}`));
+    items().forEach(([, item], index) => print(`  ${index + 1}. ${describe(item)}`));
     if (sealStatus(list).locked > 0) print("Waiting for a new key. Keep this device and another online together.");
   };
   // The first handle goes on with the new list.
@@ -49,8 +56,17 @@ export async function openList(node: Node, ring: KeyRing, print: (line: string) 
     show,
     // The id sorts items by time, and is unique across devices.
     add: (text) => list.mutate((map) => map.set(`${Date.now()}-${randomUUID()}`, { text, done: false })),
-    change: (id, item) => list.mutate((map) => void (item === undefined ? map.delete(id) : map.set(id, item))),
-    clear: () => node.delete(LIST_ID).then(recreate),
+    // The item goes first: a crash in between leaves an unused file, rather than an item whose file is gone.
+    async change(id, item) {
+      const former = list.value()[id]?.file;
+      await list.mutate((map) => void (item === undefined ? map.delete(id) : map.set(id, item)));
+      if (former?.id !== item?.file?.id) await files.delete(former);
+    },
+    async clear() {
+      const cleared = items();
+      await node.delete(LIST_ID).then(recreate);
+      for (const [, { file }] of cleared) await files.delete(file);
+    },
     reseal: () => reseal(list, { allowLocked: true }),
     async takeCopies(restores) {
       await recreate();

@@ -3,18 +3,22 @@ import { randomUUID } from "node:crypto";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import { type Notice, createNode } from "coppice";
+import { attachmentTypes } from "coppice/attachments";
 import { levelStorage } from "coppice/level";
 import { type KeyRing, createKeyRing, sealed } from "coppice/sealed";
+import { Files } from "./files.ts";
 import { KEEPER, handOverKeys } from "./handover.ts";
 import { keep } from "./keeper.ts";
 import { loadKeys, splitCode, withKeys } from "./key.ts";
-import { SET_ASIDE, itemMap, openList } from "./list.ts";
+import { LIST_ID, type List, SET_ASIDE, itemMap, openList } from "./list.ts";
 import { adviceAfterRemoval, checkName, describeDevices, nameAfterFolder, nameOf } from "./names.ts";
 import { startNetwork } from "./network.ts";
 import { Removals } from "./removals.ts";
 
 const HELP =
-  "Type an item to add it. Commands: /done N, /delete N, /clear, /invite, /keeper, /devices, /name NAME, /rename N NAME, /unpair N, /rotate, /leave, /quit";
+  "Type an item to add it. Commands: /done N, /delete N, /attach N PATH, /save N PATH, /clear, /invite, /keeper, /devices, /name NAME, /rename N NAME, /unpair N, /rotate, /leave, /quit";
+
+type Commands = Record<string, (number: string, ...words: string[]) => unknown>;
 
 function pick<Item>(items: readonly Item[], number: string): Item {
   const item = items[Number(number) - 1];
@@ -38,19 +42,37 @@ async function invite(removals: Removals, ring: KeyRing): Promise<void> {
   print(`On the other device, run: npm run todo -- --data todo-data/${label} --join ${code}`);
 }
 
+function listCommands(list: List, files: Files): Commands {
+  return {
+    "/done": (number) => {
+      const [id, item] = pick(list.items(), number);
+      return list.change(id, { ...item, done: !item.done });
+    },
+    "/delete": (number) => list.change(pick(list.items(), number)[0], undefined),
+    "/attach": async (number, ...words) => {
+      const [id, item] = pick(list.items(), number);
+      await list.change(id, { ...item, file: await files.put(words.join(" ")) });
+    },
+    "/save": (number, ...words) => files.save(pick(list.items(), number)[1].file, words.join(" ")),
+    "/clear": () => list.clear(),
+    "/restore": () => list.takeCopies(true),
+    "/discard": () => list.takeCopies(false),
+  };
+}
+
 async function runDevice(data: string, relay: string | undefined, code: string | undefined): Promise<void> {
   const joining = code === undefined ? undefined : splitCode(code);
   if (joining?.keys.length === 0) throw new Error("This code has no key. Type /invite on a device.");
   const ring = createKeyRing();
-  const type = sealed(itemMap, ring);
+  const types = [sealed(itemMap, ring), ...attachmentTypes];
   await using network = await startNetwork(data, relay);
   const { devices, transport } = network;
   const onNotice = (notice: Notice): void => {
     if (notice.code === "DEVICE_REMOVED") adviceAfterRemoval(data).forEach(print);
-    else if (notice.code === "MOVED_ASIDE") print(SET_ASIDE);
+    else if (notice.code === "MOVED_ASIDE" && String(notice.group) === String(LIST_ID)) print(SET_ASIDE);
     else if (notice.code === "STORAGE_FAILED") report(notice.message);
   };
-  await using node = await createNode({ types: [type], storage: levelStorage(`${data}/node`), transport, onNotice });
+  await using node = await createNode({ types, storage: levelStorage(`${data}/node`), transport, onNotice });
   node.onPeer((event, peer) => print(`${nameOf(devices, peer)} is ${event === "join" ? "online" : "offline"}.`));
   await loadKeys(ring, node, data, joining?.keys ?? []);
   ring.subscribe(() => print(`Using key ${ring.keys()[0]?.generation}.`));
@@ -59,21 +81,15 @@ async function runDevice(data: string, relay: string | undefined, code: string |
   const removals = new Removals(devices, ring, data);
   const updateKeys = handOverKeys(node, devices, ring, removals, report);
 
-  const list = await openList(node, ring, print);
+  const files = await Files.open(node, ring, print);
+  const list = await openList(node, ring, files, print);
   const encryptAgain = async (): Promise<void> => {
     await updateKeys();
     await list.reseal();
     print("The list is encrypted with a new key.");
   };
-  const commands: Record<string, (number: string, ...words: string[]) => unknown> = {
-    "/done": (number) => {
-      const [id, item] = pick(list.items(), number);
-      return list.change(id, { ...item, done: !item.done });
-    },
-    "/delete": (number) => list.change(pick(list.items(), number)[0], undefined),
-    "/clear": () => list.clear(),
-    "/restore": () => list.takeCopies(true),
-    "/discard": () => list.takeCopies(false),
+  const commands: Commands = {
+    ...listCommands(list, files),
     "/invite": () => invite(removals, ring),
     "/keeper": async () => {
       const code = await removals.invite(KEEPER);

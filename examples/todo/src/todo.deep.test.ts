@@ -1,9 +1,11 @@
 import { spawn } from "node:child_process";
+import { randomBytes, randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { mkdtemp, readFile, readdir, rm } from "node:fs/promises";
+import { mkdtemp, readFile, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNode, lwwMap } from "coppice";
+import { openAttachments } from "coppice/attachments";
 import { levelStorage } from "coppice/level";
 import { type KeyRing, createKeyRing, sealed } from "coppice/sealed";
 import { expect, onTestFinished, test } from "vitest";
@@ -259,4 +261,91 @@ test("a user restores the items that another device had not seen when it cleared
   first.type("/restore\n/restore");
   await second.shows("2. [ ] bread");
   await first.shows("Nothing is set aside");
+});
+
+/** The names of the files in the storage of a stopped device, and the number of their parts and manifests. */
+async function attachmentsIn(folder: string, keysFolder = folder): Promise<[string[], number]> {
+  const ring = await ringIn(keysFolder);
+  await using node = await createNode({ storage: levelStorage(join(folder, "node")), onNotice: () => {} });
+  const held = [...node.groups()].filter(({ id, phase }) => id.length === 4 && phase !== "deleted");
+  using files = await openAttachments(node, ["todo", "files"], { wrap: (type) => sealed(type, ring) });
+  // The deletion of a file that never arrived cannot finish.
+  const listed = (await files.list()).filter(({ state }) => state !== "deleting");
+  return [listed.map(({ name }) => name), held.length];
+}
+
+test("an attachment passes through the keeper encrypted, outlasts a removal, and is deleted with its item", async () => {
+  const cwd = await mkdtemp(join(tmpdir(), "coppice-todo-"));
+  onTestFinished(() => rm(cwd, { recursive: true, force: true }));
+  // Random bytes around the word keep the storage's compression from hiding it.
+  const pieces = Array.from({ length: 1000 }, () => [randomBytes(1000), Buffer.from("SECRETWORD")]);
+  const content = Buffer.concat(pieces.flat());
+  await writeFile(join(cwd, "SECRET scan.pdf"), content);
+  const laptop = start(cwd);
+  const keeper = start(cwd, ...(await invited(laptop, "/keeper")));
+  await keeper.shows("Keeping 0 writes");
+  const phoneArgs = await invited(laptop, "/invite");
+  const phoneData = phoneArgs[1] ?? "";
+  let phone = start(cwd, ...phoneArgs);
+  await expect.poll(() => new Set(phone.output().match(/\w+ is online/g)).size).toBe(2);
+  await quit(phone);
+  laptop.type("tax\n/attach 1 SECRET scan.pdf");
+  await laptop.shows("Encrypting: 100 %");
+  await laptop.shows("SECRET scan.pdf has reached another device");
+  await keeper.shows("Keeping 2 writes");
+  await quit(laptop);
+
+  phone = start(cwd, "--data", phoneData);
+  await phone.shows("1. [ ] tax (SECRET scan.pdf, 1010000 bytes)");
+  phone.type("/save 1 first copy");
+  await phone.shows("Saving: 100 %\nSaved first copy.");
+  const stored = await filesIn(join(cwd, "todo-data"));
+  expect([stored.length > 3 * content.length, stored.includes("SECRET")]).toEqual([true, false]);
+
+  await unpair(phone, "todo-data/device-first");
+  const tabletArgs = await invited(phone, "/invite");
+  const tablet = start(cwd, ...tabletArgs);
+  await tablet.shows("1. [ ] tax (");
+  tablet.type("/done 1\n/save 1 second");
+  await tablet.shows("Saved second.");
+  for (const name of ["first copy", "second"]) expect((await readFile(join(cwd, name))).equals(content)).toBe(true);
+
+  tablet.type("/delete 1\nmilk");
+  await phone.shows("1. [ ] milk");
+  phone.type("/done 1");
+  await tablet.shows("1. [x] milk");
+  await keeper.shows("Keeping 7 writes");
+  await Promise.all([quit(phone, tablet), keeper.stop()]);
+  for (const data of [phoneData, tabletArgs[1] ?? "", "todo-data/keeper"])
+    expect(await attachmentsIn(join(cwd, data), join(cwd, phoneData))).toEqual([[], 0]);
+});
+
+test("/attach and /save explain their failures, and a file that is replaced or cleared is deleted", async () => {
+  const cwd = await mkdtemp(join(tmpdir(), "coppice-todo-"));
+  onTestFinished(() => rm(cwd, { recursive: true, force: true }));
+  const data = join(cwd, "todo-data/first");
+  await Promise.all(["a", "b"].map((name) => writeFile(join(cwd, name), name)));
+  let device = start(cwd);
+  device.type("milk\n/save 1 c\n/attach 1\n/attach 1 c\n/attach 1 .\n/attach 1 a\n/attach 1 b\n/save 1 a");
+  await quit(device);
+  for (const text of ["no attachment", "Give a path", "c: there is no such", ".: it is not a file", "a: it exists"])
+    expect(device.output()).toContain(text);
+  expect([await readFile(join(cwd, "a"), "utf8"), await attachmentsIn(data)]).toEqual(["a", [["b"], 2]]);
+
+  // What a device has when an item has arrived without its file.
+  const ring = await ringIn(data);
+  await using node = await createNode({ storage: levelStorage(join(data, "node")), onNotice: () => {} });
+  const file = { id: randomUUID(), size: 1, type: "", name: "./c\u001B", hash: "0".repeat(64) };
+  const list = await node.open(["todo", "items"], sealed(lwwMap(), ring));
+  await list.mutate((map) => map.set("late", { text: "tea", done: false, file }));
+  await node.close();
+  device = start(cwd);
+  device.type("/save 2 d\n/clear");
+  await quit(device);
+  expect(device.output()).toContain("2. [ ] tea (./c , 1 bytes)");
+  expect(device.output()).toContain("Cannot save d: the attachment has not arrived");
+  expect([(await readdir(cwd)).toSorted(), await attachmentsIn(data)]).toEqual([
+    ["a", "b", "todo-data"],
+    [[], 0],
+  ]);
 });
