@@ -3,67 +3,33 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { ACTION_TIMEOUT_MS, type Device, type Tab } from "./device.ts";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import type { Device } from "./device.ts";
 import { describeInEngines } from "./engines.ts";
+import {
+  SAVED,
+  type User,
+  content,
+  element,
+  enter,
+  fill,
+  goOffline,
+  openSharedNote,
+  press,
+  share,
+  shows,
+  signUp,
+  status,
+  text,
+  type,
+} from "./notes-user.ts";
 import { ServerProcess } from "./server-process.ts";
 
 const OFFLINE_MS = 1000 * Number(process.env["OFFLINE_SECONDS"] ?? 0);
-const SAVED = "saved on the server";
-const EDITOR = ".tiptap[contenteditable=true]";
 const CLEAR_STORAGE = `indexedDB.databases().then((all) => {
   localStorage.clear();
   return Promise.all(all.map(({ name }) => new Promise((done) => (indexedDB.deleteDatabase(name).onsuccess = () => done()))));
 })`;
-
-interface User extends Tab {
-  readonly device: Device;
-}
-
-const element = (selector: string): string => `document.querySelector(${JSON.stringify(selector)})`;
-const press = (page: Tab, name: string) => page.click(`//button[starts-with(., "${name}") or @title="${name}"]`);
-const content = (page: Tab, selector: string) => () =>
-  page.evaluate<string | undefined>(`${element(selector)}?.textContent`);
-const status = (page: Tab) => content(page, "[role=status]");
-/** Without the names at cursors. */
-const text = (page: Tab) => () => page.evaluate<string | undefined>(`${element(".tiptap")}?.editor.getText()`);
-
-/** Waits until the element exists and contains `words`. */
-async function shows(page: Tab, selector: string, words: string): Promise<void> {
-  await vi.waitFor(async () => expect(await content(page, selector)()).toContain(words), ACTION_TIMEOUT_MS);
-}
-
-async function type(page: Tab, words: string): Promise<void> {
-  await shows(page, EDITOR, "");
-  await page.evaluate(`void (${element(EDITOR)}.focus(), ${element(EDITOR)}.editor.commands.focus("end"))`);
-  if (words !== "") await page.type(words);
-}
-
-async function fill(page: Tab, selector: string, words: string): Promise<void> {
-  await page.click(selector);
-  await page.evaluate(`${element(selector)}.select()`);
-  await page.type(words);
-}
-
-/** WebDriver clicks at a position, and a banner that closes or a note that arrives moves the list meanwhile. */
-async function openSharedNote(page: Tab): Promise<void> {
-  await vi.waitFor(async () => {
-    await page.click("nav a:has(b)");
-    expect(await content(page, "nav a[aria-current=true] b")()).toBe("ann");
-  }, ACTION_TIMEOUT_MS);
-}
-
-/** The socket closes a moment later, and would carry the first keys. */
-async function goOffline(user: User): Promise<void> {
-  await user.device.setOffline(true);
-  await expect.poll(status(user)).toMatch(/^offline/);
-}
-
-async function enter(page: Tab, name: string, password: string): Promise<void> {
-  await fill(page, "[autocomplete=username]", name);
-  await fill(page, "[type=password]", password);
-  await page.click("button.primary");
-}
 
 describeInEngines("the notes example", (engine) => {
   const devices: Device[] = [];
@@ -72,25 +38,10 @@ describeInEngines("the notes example", (engine) => {
   let ann: User;
   let bob: User;
 
-  async function signUp(name: string): Promise<User> {
+  async function arrive(name: string): Promise<User> {
     const device = await engine.start();
     devices.push(device);
-    const page = await device.open(server.url);
-    await press(page, "I am new here");
-    await enter(page, name, "a long password");
-    await shows(page, "nav", "No notes yet");
-    return { ...page, device };
-  }
-
-  async function share(level: string): Promise<void> {
-    await press(ann, "Share");
-    await shows(ann, "#share:popover-open select", "");
-    const select = element("#share select");
-    await ann.evaluate(
-      `(${select}.value = "${level}", ${select}.dispatchEvent(new Event("change", { bubbles: true })))`,
-    );
-    await ann.evaluate(`${element("#share")}.hidePopover()`);
-    await expect.poll(status(ann)).toBe(SAVED);
+    return await signUp(device, server.url, name);
   }
 
   /** The text, once both have saved and show the same. */
@@ -104,7 +55,7 @@ describeInEngines("the notes example", (engine) => {
     directory = mkdtempSync(join(tmpdir(), "coppice-notes-"));
     server = new ServerProcess([join(import.meta.dirname, "../../examples/notes/dist/server/main.js")], directory);
     await server.start();
-    [ann, bob] = [await signUp("ann"), await signUp("bob")];
+    [ann, bob] = [await arrive("ann"), await arrive("bob")];
   }, 240_000);
 
   afterAll(async () => {
@@ -115,7 +66,7 @@ describeInEngines("the notes example", (engine) => {
   it("a shared note is listed, found, and shows the other's cursor; undo is one's own", async () => {
     await press(ann, "New note");
     await type(ann, "Plan\nStart.");
-    await share("write");
+    await share(ann, "write");
     await fill(bob, "[type=search]", "START");
     await bob.click("nav a");
     await agreed();
@@ -162,7 +113,7 @@ describeInEngines("the notes example", (engine) => {
   it("a right is reduced and withdrawn while the page is open, and what came too late can be kept", async () => {
     await goOffline(bob);
     await type(bob, " late");
-    await share("read");
+    await share(ann, "read");
     await bob.device.setOffline(false);
     await shows(bob, "[role=alert]", "were not accepted");
     await expect.poll(status(bob)).toBe(SAVED);
@@ -170,13 +121,13 @@ describeInEngines("the notes example", (engine) => {
     // His editor keeps its document, and so the text that was set aside.
     expect([await text(ann)(), await text(bob)()].map((shown) => shown?.endsWith(" late"))).toEqual([false, true]);
     await shows(bob, ".tiptap[contenteditable=false]", "");
-    await share("none");
+    await share(ann, "none");
     await shows(bob, "main", "no longer shared with you");
     await press(bob, "Keep as my note");
     await shows(bob, "main", "Share this note");
     await expect.poll(text(bob)).toMatch(/ late$/);
     await expect.poll(content(bob, "[role=alert]")).toBeUndefined();
-    await share("write");
+    await share(ann, "write");
     await openSharedNote(bob);
     await shows(bob, "main", "Shared by");
     // His copy was emptied with the refusal, and the editor is there before the text.

@@ -1,4 +1,6 @@
 // The data that server and pages share.
+import type { GroupId } from "coppice";
+import { attachmentTypes } from "coppice/attachments";
 import { defineTable } from "coppice/collections";
 import { yjsDoc } from "coppice/yjs";
 import * as z from "zod/mini";
@@ -49,9 +51,19 @@ export const edits = defineTable({
 /** Everybody who has an account. */
 export const people = defineTable({ name: "people", key: "name", schema: z.object({ name: z.string() }) });
 
-export const types = [text, notes.type, shares.type, inbox.type, edits.type, people.type];
+export const types = [text, notes.type, shares.type, inbox.type, edits.type, people.type, ...attachmentTypes];
 
 /** Keystrokes are passed on without waiting for the disk. */
 export const policies = { texts: { publish: "at-once" } } as const;
 
 export const textId = ({ owner, id }: NoteRef) => ["texts", owner, id] as const;
+
+/** The prefix of the attachments that hold a note's images. */
+export const imagesId = ({ owner, id }: NoteRef) => ["images", owner, id] as const;
+
+/** The note whose text or images a group holds, if any. */
+export function noteOf(group: GroupId): NoteRef | undefined {
+  const [domain, owner, id, ...rest] = typeof group === "string" ? [] : group;
+  const isOfNote = domain === "images" || (domain === "texts" && rest.length === 0);
+  return isOfNote && typeof owner === "string" && typeof id === "string" ? { owner, id } : undefined;
+}

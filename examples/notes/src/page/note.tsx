@@ -2,12 +2,14 @@
 import { Collaboration, isChangeOrigin } from "@tiptap/extension-collaboration";
 import { CollaborationCaret } from "@tiptap/extension-collaboration-caret";
 import { Placeholder } from "@tiptap/extensions";
-import { Editor, EditorContent } from "@tiptap/react";
+import { Editor } from "@tiptap/react";
 import { StarterKit } from "@tiptap/starter-kit";
 import { useRow, useSaveState } from "coppice/react";
 import type { YjsProvider } from "coppice/yjs";
 import { useEffect, useState } from "react";
+import { imageNode } from "./image.tsx";
 import type { Summary } from "./library.ts";
+import { Paper } from "./paper.tsx";
 import { Share } from "./share.tsx";
 import { Toolbar } from "./toolbar.tsx";
 import type { Workspace } from "./workspace.ts";
@@ -16,7 +18,7 @@ const COLORS = ["#c2410c", "#7c3aed", "#0e7490", "#be185d", "#4d7c0f", "#2563eb"
 /** How exact the time of the last edit is: it is not worth a write for every keystroke. */
 const EDITED_STEP_MS = 10_000;
 
-function createEditor(provider: YjsProvider, name: string): Editor {
+function createEditor(provider: YjsProvider, name: string, path: string): Editor {
   const color = COLORS[Number.parseInt(name.slice(0, 8), 36) % COLORS.length];
   const about = provider.doc.getMap<number>("about");
   return new Editor({
@@ -26,6 +28,7 @@ function createEditor(provider: YjsProvider, name: string): Editor {
       Collaboration.configure({ document: provider.doc, field: "body" }),
       CollaborationCaret.configure({ provider, user: { name, color } }),
       Placeholder.configure({ placeholder: "Title" }),
+      imageNode(path),
     ],
     editable: false,
     editorProps: { attributes: { "aria-label": "Text of the note" } },
@@ -43,7 +46,7 @@ export function Note({ workspace, note, provider }: { workspace: Workspace; note
   const [editor, setEditor] = useState<Editor>();
 
   useEffect(() => {
-    const created = createEditor(provider, workspace.name);
+    const created = createEditor(provider, workspace.name, note.path);
     setEditor(created);
     return () => created.destroy();
   }, [provider]);
@@ -78,7 +81,7 @@ export function Note({ workspace, note, provider }: { workspace: Workspace; note
           Last edited by <span className="name">{lastEdit.by}</span>
         </small>
       )}
-      <EditorContent className="paper" editor={editor ?? null} />
+      {editor !== undefined && <Paper node={workspace.node} note={note} editor={editor} />}
     </>
   );
 }

@@ -25,12 +25,26 @@ export function SetAside({ workspace }: { workspace: Workspace }): ReactNode {
   };
   // A state gains writes until the server has judged all that were waiting.
   useEffect(() => void read().catch(console.warn), [setAside, status]);
-  return states.map((state) => {
-    const { id, epoch, serial } = state;
-    const Banner = state.type === text.name ? Note : Rows;
-    const discard = (): Promise<void> => node.removeSuperseded(id, epoch, serial).then(read);
-    return <Banner key={`${String(id)} ${epoch} ${serial}`} workspace={workspace} state={state} discard={discard} />;
-  });
+  const discard = (...some: SupersededContent[]): Promise<void> =>
+    Promise.all(some.map(({ id, epoch, serial }) => node.removeSuperseded(id, epoch, serial))).then(read);
+  // An image consists of many groups, which share one banner.
+  const images = states.filter(({ id }) => id[0] === "images");
+  const others = states.filter(({ id }) => id[0] !== "images");
+  return (
+    <>
+      {others.map((state) => {
+        const Banner = state.type === text.name ? Note : Rows;
+        const key = `${String(state.id)} ${state.epoch} ${state.serial}`;
+        return <Banner key={key} workspace={workspace} state={state} discard={() => discard(state)} />;
+      })}
+      {images.length > 0 && (
+        <div role="alert" className="banner">
+          <span>The server refused images that you added. They are only on this device.</span>
+          <button onClick={() => void discard(...images)}>Discard images</button>
+        </div>
+      )}
+    </>
+  );
 }
 
 function Note({ workspace, state, discard }: Offer): ReactNode {

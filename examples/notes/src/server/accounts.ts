@@ -76,7 +76,11 @@ export async function openAccounts(node: Node) {
       return {
         id: name,
         expiresAt,
-        rules: { delete: own("texts"), write: own("notes", "shares"), read: [...own("inbox", "edits"), ["people"]] },
+        rules: {
+          delete: own("texts", "images"),
+          write: own("notes", "shares"),
+          read: [...own("inbox", "edits"), ["people"]],
+        },
       };
     },
   };

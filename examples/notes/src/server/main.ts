@@ -8,6 +8,7 @@ import { fastify } from "fastify";
 import { notes, policies, shares, types } from "../model.ts";
 import { type Accounts, openAccounts } from "./accounts.ts";
 import { type RecordEdit, openEdits } from "./edits.ts";
+import { imageRemover } from "./images.ts";
 import { bundlePage, servePage } from "./page-files.ts";
 import { type Sharing, openSharing } from "./sharing.ts";
 
@@ -36,10 +37,14 @@ async function start(port: number, data: string): Promise<void> {
           after && !accounts.has(after.user) ? "This user has no account." : undefined,
         ),
       ],
-      onWrite: (write) => recordEdit(write),
+      onWrite: (write) => {
+        recordEdit(write);
+        removeImages(write);
+      },
     },
     onNotice: ({ code, message }) => console.error(`${code}: ${message}`),
   });
+  const removeImages = imageRemover(node);
   const accounts: Accounts = await openAccounts(node);
   const sharing: Sharing = await openSharing(node);
   const recordEdit: RecordEdit = await openEdits(node);

@@ -1,7 +1,7 @@
 // Turns what owners write into `shares` into rights, and into rows of the others' inboxes.
 import type { GroupId, Level, Node } from "coppice";
 import { openTable } from "coppice/collections";
-import { inbox, shares, textId } from "../model.ts";
+import { imagesId, inbox, noteOf, shares, textId } from "../model.ts";
 
 export type Sharing = Awaited<ReturnType<typeof openSharing>>;
 
@@ -10,7 +10,8 @@ export async function openSharing(node: Node) {
   granted.subscribe((changes) => {
     for (const { before, after } of changes) {
       const share = after ?? before;
-      if (share !== undefined) node.recheckAccess({ user: share.user, below: textId(share) });
+      if (share === undefined) continue;
+      for (const below of [imagesId(share), textId(share)]) node.recheckAccess({ user: share.user, below });
     }
   });
 
@@ -30,9 +31,8 @@ export async function openSharing(node: Node) {
 
     /** What a user may do with a group that is not their own. */
     levelOf(user: string, group: GroupId): Level {
-      const [domain, owner, id, ...rest] = typeof group === "string" ? [] : group;
-      if (domain !== "texts" || typeof owner !== "string" || typeof id !== "string" || rest.length > 0) return "none";
-      return granted.get([user, owner, id])?.level ?? "none";
+      const note = noteOf(group);
+      return (note && granted.get([user, note.owner, note.id])?.level) ?? "none";
     },
   };
 }
