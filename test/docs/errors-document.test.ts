@@ -62,9 +62,10 @@ describe("docs/reference/errors.md", () => {
     ["StorageError", "storage"],
     ["ReplicationError", "replication"],
     ["CollectionError", "collections"],
+    ["AttachmentError", "server", "attachments"],
     ["ServerError", "server"],
-  ])("lists every code of %s, and no other", (name, folder) => {
-    const text = readFileSync(join(root, "packages", folder, "src/error.ts"), "utf8");
+  ])("lists every code of %s, and no other", (name, folder, below = "") => {
+    const text = readFileSync(join(root, "packages", folder, "src", below, "error.ts"), "utf8");
     const codes = union(text, `${name}Code`);
     expect(codes.length).toBeGreaterThan(2);
     const own = documented(name).filter((code) => !OWN_CODES.includes(code));

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import * as coppice from "coppice";
+import { openAttachments } from "coppice/attachments";
 import { AutomergeHandle } from "coppice/automerge";
 import * as collections from "coppice/collections";
 import * as http from "coppice/http";
@@ -12,7 +13,7 @@ import { libp2pTransport, pairing } from "coppice/libp2p";
 import { overLibp2p } from "coppice/libp2p-own";
 import { lmdbStorage } from "coppice/lmdb";
 import { postgresFleet, postgresStorage } from "coppice/postgres";
-import { useClient } from "coppice/react";
+import { useAttachment, useClient } from "coppice/react";
 import { openStorage } from "coppice/registry";
 import { changeFeed, removeFeed } from "coppice/feeds";
 import { startRelay } from "coppice/relay";
@@ -32,6 +33,8 @@ const views = await node.open("views", gCounter);
 const definition = { name: "rows", key: "id", schema: collections.unchecked<{ id: number }>() } as const;
 const table = await collections.openTable(node, collections.defineTable(definition));
 const map = await collections.openMap(node);
+const files = await openAttachments(node, ["files"]);
+const ref = await files.put(new Blob([]));
 const backend = memoryStorage();
 await backend.open();
 const store = coppice.createGroupStore(memoryStorage());
@@ -57,6 +60,11 @@ const plus = (odd: object, known: object): never => ({ ...known, ...odd }) as ne
 const THROWING: Calls = {
   "NodeOptions createNode": (odd) => createNode(odd),
   "UseClientOptions useClient": (odd) => useClient(() => undefined, [], odd),
+  "UseAttachmentOptions useAttachment": (odd) => useAttachment(files, ref, odd),
+  "AttachmentsOptions openAttachments": (odd) => openAttachments(node, ["files"], odd),
+  "PutOptions put": (odd) => files.put(new Blob([]), odd),
+  "TransferOptions blob": (odd) => files.blob(ref, odd),
+  "ReadOptions files.read": (odd) => first(files.read(ref, odd)),
   "Limits createNode": (odd) => createNode({ limits: odd }),
   "DomainPolicy createNode": (odd) => createNode({ policies: { a: odd } }),
   "GroupPolicy createNode": (odd) => createNode({ groupPolicies: [odd] }),

@@ -22,6 +22,7 @@ export const PROGRAM_PAGES: readonly string[] = [
   "guides/storage.md",
   "reference/nodes.md",
   "reference/yjs-clients.md",
+  "guides/attachments.md",
   "guides/undo.md",
   "guides/encryption.md",
   "guides/peer-apps.md",
