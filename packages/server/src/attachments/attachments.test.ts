@@ -156,10 +156,10 @@ describe("on one node", () => {
     expect(await device.files.status(ref)).toBe("missing");
     await expect(device.files.blob(ref, { signal: AbortSignal.timeout(20) })).rejects.toThrow(/timeout/);
     await expect.poll(() => [...device.node.groups()]).toEqual([]);
-    const waiting = expect(device.files.blob(ref)).rejects.toEqual(code("CLOSED"));
+    const waiting = device.files.blob(ref).catch((error: unknown) => error);
     await expect.poll(() => [...device.node.groups()].length).toBe(3);
     await device.node.close();
-    await waiting;
+    expect(await waiting).toEqual(code("CLOSED"));
   });
 
   test("a malformed entry of the index can be listed and deleted", async () => {
@@ -174,7 +174,7 @@ describe("on one node", () => {
   });
 });
 
-describe("clients", () => {
+describe("clients", { tags: "deep" }, () => {
   test("a file that is stored offline reaches a waiting reader after a restart, and then leaves both devices", async () => {
     const { server, client } = stage();
     const hub = await server();
@@ -316,7 +316,7 @@ describe("clients", () => {
   });
 });
 
-describe("members", () => {
+describe("members", { tags: "deep" }, () => {
   test("a file is deleted by an offline member that has only its reference", async () => {
     const { member } = stage();
     const [desktop, laptop] = [await member("desktop"), await member("laptop")];

@@ -110,7 +110,8 @@ export class Attachments implements Disposable {
 
   /**
    * Stores a file on this device, also offline, and resolves to its reference. The upload follows in the background. Rejects with
-   * `ATTACHMENT_TOO_LARGE`, and as a write does. After a failure or an abort it deletes what it has stored, if it can.
+   * `ATTACHMENT_TOO_LARGE`, `FORBIDDEN`, or the storage's error, such as `FULL`.
+   * After a failure or an abort it deletes what it has stored, if it can.
    */
   async put(blob: Blob, options: PutOptions = {}): Promise<AttachmentRef> {
     checkNames("put", options, { ...TRANSFER, name: true, keep: true });
@@ -142,7 +143,8 @@ export class Attachments implements Disposable {
     } catch (error) {
       // If the deletion fails too, the file stays in the list.
       await recorded.then(() => deleteFile(groups, entry)).catch(() => {});
-      throw error;
+      // That error says that the write stays applied, which is no longer true.
+      throw (hasCode(error, "APPLIED_NOT_DURABLE") && (error as Error).cause) || error;
     } finally {
       (await opening.catch(() => undefined))?.close();
     }

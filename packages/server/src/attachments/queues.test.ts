@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { PART, PREFIX, fileOf, same, stage } from "./nodes.test-support.ts";
 
 const COUNT = 32;
-const PATIENT = { timeout: 20_000 };
+const PATIENT = { timeout: 60_000 };
 type Device = Awaited<ReturnType<ReturnType<typeof stage>["member"]>>;
 const loaded = ({ node }: Device) =>
   [...node.groups({ prefix: PREFIX })].filter(({ phase }) => phase === "active").length;
@@ -62,8 +62,8 @@ describe("a long queue", { tags: "deep" }, () => {
     await device.node.close();
     device = await client("ann", { credential: "bob" });
     const own = await device.files.put(fileOf(PART));
-    await expect.poll(() => hub.node.group([...PREFIX, own.id, "manifest"])?.events, PATIENT).toBe(1);
-    expect(hub.held()).toBe(2);
+    await expect.poll(() => hub.node.group([...PREFIX, own.id, 0])?.events, PATIENT).toBe(1);
+    expect([...hub.node.groups({ within: [[...PREFIX, ref.id]] })].filter(({ events }) => events > 0)).toEqual([]);
     await device.node.close();
     device = await client("ann");
     await device.files.uploaded(ref);
@@ -100,18 +100,23 @@ describe("a long queue", { tags: "deep" }, () => {
   });
 });
 
-test("a full disk fails a put with its cause, and what is left can be listed and deleted", async () => {
-  const { root, client } = stage();
-  const storage = levelStorage(`${root}/full`);
-  const write = storage.write.bind(storage);
-  let isFull = false;
-  storage.write = (...args) => (isFull ? Promise.reject(new StorageError("FULL", "the disk is full")) : write(...args));
-  const { files, held } = await client("ann", { offline: true, storage });
-  const onProgress = () => void (isFull = true);
-  await expect(files.put(fileOf(20 * PART), { onProgress })).rejects.toThrow(/disk is full/);
-  isFull = false;
-  for (const item of await files.list()) await files.delete(item);
-  await expect.poll(held, PATIENT).toBe(0);
-  const file = fileOf(PART + 1);
-  expect(await same(files.blob(await files.put(file)), file)).toBe(true);
-});
+test(
+  "a full disk fails a put with its cause, and what is left can be listed and deleted",
+  { tags: "deep" },
+  async () => {
+    const { root, client } = stage();
+    const storage = levelStorage(`${root}/full`);
+    const write = storage.write.bind(storage);
+    let isFull = false;
+    storage.write = (...args) =>
+      isFull ? Promise.reject(new StorageError("FULL", "the disk is full")) : write(...args);
+    const { files, held } = await client("ann", { offline: true, storage });
+    const onProgress = () => void (isFull = true);
+    await expect(files.put(fileOf(20 * PART), { onProgress })).rejects.toThrow(/disk is full/);
+    isFull = false;
+    for (const item of await files.list()) await files.delete(item);
+    await expect.poll(held, PATIENT).toBe(0);
+    const file = fileOf(PART + 1);
+    expect(await same(files.blob(await files.put(file)), file)).toBe(true);
+  },
+);

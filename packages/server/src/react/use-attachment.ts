@@ -33,10 +33,10 @@ export function useAttachment(
   checkNames("useAttachment", options, { keep: true });
   const { keep = false } = options;
   // By value, because each change of a row brings an equal reference.
-  const request = useMemo(() => ({}), [files, ref?.id, ref?.hash, ref?.size, ref?.type, ref == null, keep]);
+  const request = useMemo(() => ({}), [files, ref?.id, ref?.hash, ref?.size, ref?.type, !ref, keep]);
   const [shown, setShown] = useState<{ readonly request: object; readonly state: AttachmentState }>();
   useEffect(() => {
-    if (files === undefined || ref == null) return undefined;
+    if (files === undefined || !ref) return undefined;
     const life = new AbortController();
     const { signal } = life;
     const show = (state: Partial<AttachmentState>): void => {
