@@ -186,13 +186,14 @@ export class OwnWrites {
     });
   }
 
-  /** A write that cannot leave must not keep the room from those behind it. */
+  /** A write that cannot leave takes no room from those behind it. It stays loaded, because only that shows why it waits. */
   readonly largeWrites: LargeWriteRules = {
     placeOf: (group, write) => (this.#isStuck(group) ? Infinity : this.sender.line.placeAt(group, write)),
     mayPark: (group) =>
       this.#core.notes.in(group).size === 0 &&
       this.records.byKey.get(group.key)?.plan === undefined &&
       !this.uploads.hasSent(group) &&
+      !this.#isStuck(group) &&
       !this.isLacking(group),
   };
 
