@@ -1,5 +1,5 @@
-import { createNode, lwwMap, lwwRegister, saveState } from "coppice";
-import { createKeyRing, sealed, sealedLog } from "coppice/sealed";
+import { createNode, lwwMap, lwwRegister, saveState } from "../index.ts";
+import { createKeyRing, sealed, sealedLog } from "../sealed/index.ts";
 import { describe, expect, test } from "vitest";
 import { type AttachmentRef, type Attachments, attachmentTypes, isAttachmentRef, openAttachments } from "./index.ts";
 import { PART, PREFIX, fileOf, same, stage } from "./nodes.test-support.ts";
@@ -263,6 +263,24 @@ describe("clients", { tags: "deep" }, () => {
     },
   );
 
+  test("a file that another device has deleted is not listed, and leaves this one", async () => {
+    const { server, client } = stage();
+    await server();
+    const [ann, bob] = [await client("ann"), await client("bob")];
+    const ref = await ann.files.put(fileOf(4 * PART));
+    await ann.files.uploaded(ref);
+    expect(await ann.files.status(ref)).toBe("saved");
+    await expect.poll(ann.held).toBe(0);
+    const stop = new AbortController();
+    await expect(ann.files.blob(ref, { signal: stop.signal, onProgress: () => stop.abort() })).rejects.toThrow(/abort/);
+    await ann.disconnect();
+    await bob.files.delete(ref);
+    await expect.poll(() => states(bob.files)).toEqual([]);
+    await ann.connect();
+    await expect.poll(async () => [await ann.files.list(), ann.held()]).toEqual([[], 0]);
+    await expect(ann.files.blob(ref)).rejects.toThrow(/attachment \S+ was deleted$/);
+  });
+
   test("a user without the level delete cannot delete", async () => {
     const { server, client, users } = stage();
     users.set("ann", { level: "write" });
@@ -326,6 +344,24 @@ describe("members", { tags: "deep" }, () => {
     await laptop.node.connect("memory:/desktop");
     for (const { files, held } of [desktop, laptop])
       await expect.poll(async () => [held(), await states(files)]).toEqual([0, []]);
+  });
+
+  test("a file whose key has not arrived is not listed as a remnant", async () => {
+    const { member } = stage();
+    const [keys, former] = [createKeyRing(), createKeyRing()];
+    await keys.rotate();
+    for (const key of keys.export()) await former.add(key);
+    const withKeys = (name: string, ring: typeof keys) => member(name, {}, { wrap: (type) => sealed(type, ring) });
+    const [desktop, laptop] = [await withKeys("desktop", keys), await withKeys("laptop", former)];
+    const first = await desktop.files.put(fileOf(10));
+    await keys.rotate();
+    const second = await desktop.files.put(fileOf(10));
+    await laptop.node.connect("memory:/desktop");
+    await expect.poll(laptop.held).toBe(4);
+    const ids = async () => (await laptop.files.list()).map(({ id }) => id);
+    expect(await ids()).toEqual([first.id]);
+    for (const key of keys.export()) await former.add(key);
+    await expect.poll(ids).toContain(second.id);
   });
 
   test("a lazy member fetches on demand, and never gives up the only copy", async () => {

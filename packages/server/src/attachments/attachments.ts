@@ -2,7 +2,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import "@coppice/storage/dispose-symbols";
 import type { AnyCrdtType } from "@coppice/crdt";
-import type { BaseNode } from "@coppice/replication";
+import { type BaseNode, ReplicationError } from "@coppice/replication";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { checkAborted, checkNames, onAbort } from "@coppice/storage/basics";
 import { Background } from "./background.ts";
@@ -10,6 +10,7 @@ import { hasCode, ignoring } from "./error.ts";
 import { FileGroups, type PartName, attachmentTypes } from "./file-groups.ts";
 import { type ListedAttachment, deleteFile, listFiles, record } from "./file-index.ts";
 import { LocalCopies } from "./local-copies.ts";
+import { countParts } from "./manifest.ts";
 import {
   ATTACHMENT_BYTES_MAX,
   type AttachmentRef,
@@ -194,7 +195,8 @@ export class Attachments implements Disposable {
       yield* readRange(this.#groups, ref, start, Math.min(end, ref.size), reading.signal);
     } catch (error) {
       releases = hasCode(error, "ATTACHMENT_DAMAGED");
-      throw error;
+      if (!hasCode(error, "GROUP_DELETED")) throw error;
+      throw new ReplicationError("GROUP_DELETED", `the attachment ${ref.id} was deleted`, { cause: error });
     } finally {
       stop();
       reading.abort();
@@ -206,9 +208,10 @@ export class Attachments implements Disposable {
   async status(ref: AttachmentRef, options: Pick<TransferOptions, "signal"> = {}): Promise<AttachmentStatus> {
     checkNames("status", options, SIGNAL);
     this.#check(ref, ATTACHMENT_BYTES_MAX);
-    const isNew = this.#groups.held(ref.id).length === 0;
+    const held = this.#groups.held(ref.id);
+    const isInterrupted = held.some(({ id }) => id.at(-1) === "manifest") && held.length <= countParts(ref.size);
     const status = await statusOf(this.#groups, ref, options.signal);
-    if (isNew) await this.#copies.release(ref.id).catch(() => {});
+    if (!isInterrupted) await this.#copies.release(ref.id).catch(() => {});
     return status;
   }
 

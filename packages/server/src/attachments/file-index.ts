@@ -5,7 +5,7 @@ import { ReplicationError } from "@coppice/replication";
 import type { GroupId } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
 import { ignoring } from "./error.ts";
-import type { FileGroups, Index } from "./file-groups.ts";
+import type { FileGroups, Index, PartName } from "./file-groups.ts";
 import { forEach } from "./in-order.ts";
 import { ATTACHMENT_BYTES_MAX, type AttachmentRef, badField, isId } from "./reference.ts";
 
@@ -35,8 +35,9 @@ export function entryOf(index: Index, id: string): ListedAttachment | undefined 
   return { id, size, type, name, hash: isComplete ? hash : "", createdAt: Number(createdAt) || 0, state };
 }
 
+/** Its entry may still arrive, so it must not look old to a program that cleans up. */
 function leftOver(id: string): ListedAttachment {
-  return { id, size: 0, type: "", name: "", hash: "", createdAt: 0, state: "unfinished" };
+  return { id, size: 0, type: "", name: "", hash: "", createdAt: Date.now(), state: "unfinished" };
 }
 
 export function record(index: Index, { id, state, ...fields }: ListedAttachment): PromiseLike<unknown> {
@@ -53,15 +54,31 @@ export async function listFiles(groups: FileGroups, signal: AbortSignal | undefi
   const found = new Map((index ? entriesOf(index) : []).map((entry) => [entry.id, entry]));
   // Offline, a device that selects its groups may have fetched a file without its entry.
   const isCurrent = !groups.isPartial || groups.saveState(groups.indexId).isOnline;
+  const checked = new Set<string>();
   for (const group of isCurrent ? groups.held() : []) {
     const id = groups.fileOf(group.id) as string;
-    if (!found.has(id) && group.events > 0) found.set(id, leftOver(id));
+    if (found.has(id) || checked.has(id) || group.events === 0) continue;
+    checked.add(id);
+    if (await isLeftOver(groups, id, group.id.at(-1) as PartName, signal)) found.set(id, leftOver(id));
   }
   for (const state of await groups.setAside(groups.prefix)) {
     const id = groups.fileOf(state.id);
     if (id !== undefined) found.set(id, { ...(found.get(id) ?? leftOver(id)), state: "refused" });
   }
   return [...found.values()].sort((a, b) => a.createdAt - b.createdAt || (a.id < b.id ? -1 : 1));
+}
+
+/** An entry is also absent if its key has not arrived, or if this device has missed the file's deletion. */
+async function isLeftOver(groups: FileGroups, id: string, part: PartName, signal?: AbortSignal): Promise<boolean> {
+  try {
+    for (const name of ["manifest", part] as const) {
+      using group = await groups.open(id, name, signal);
+      await group.synced(signal && { signal });
+    }
+    return true;
+  } catch (error) {
+    return ignoring("NO_KEY", "GROUP_DELETED", "FORBIDDEN")(error) ?? false;
+  }
 }
 
 /** Undefined if the user may not read the index, but has refused files to deal with. */

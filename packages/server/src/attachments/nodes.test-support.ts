@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { type Level, type NodeOptions, type User, createMemoryNetwork, createNode, memoryStorage } from "coppice";
-import { levelStorage } from "coppice/level";
+import { type Level, type NodeOptions, type User, createMemoryNetwork, createNode, memoryStorage } from "../index.ts";
+import { levelStorage } from "../level/index.ts";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,7 +1,7 @@
 // A device keeps only the front of a long queue of parts in memory. The others return from its journal.
-import { type AnyCrdtType, StorageError, lwwMap, saveState } from "coppice";
-import { levelStorage } from "coppice/level";
-import { createKeyRing, sealed, sealedLog } from "coppice/sealed";
+import { type AnyCrdtType, StorageError, lwwMap, saveState } from "../index.ts";
+import { levelStorage } from "../level/index.ts";
+import { createKeyRing, sealed, sealedLog } from "../sealed/index.ts";
 import { describe, expect, test } from "vitest";
 import { PART, PREFIX, fileOf, same, stage } from "./nodes.test-support.ts";
 

@@ -8,7 +8,7 @@ import type { AttachmentRef } from "./reference.ts";
 
 /**
  * The first that applies. `refused`: the server has refused a part that this device wrote. `saved here`: this device holds parts
- * that no other node has confirmed. `saved`: the file has left its author's device. `missing`: it has not arrived, or is deleted.
+ * that no other node has confirmed. `saved`: this device can get the file from another node, or has got it. `missing`: it has not arrived, or is deleted.
  */
 export type AttachmentStatus = "refused" | "saved here" | "saved" | "missing";
 
