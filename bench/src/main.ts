@@ -31,7 +31,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["fan-out", "one write to 1 000 and 10 000 watchers beside a bare broadcast: two minutes"],
   ["yjs-writers", "a remote update where up to 4 000 clients have written, beside Yjs: ten seconds"],
   ["sealed", "encrypted groups beside plain ones: half a minute"],
-  ["attachments", "files of clients and paired devices: bytes on the line, memory and disk: ten minutes"],
+  ["attachments", "files of clients and paired devices: bytes on the line, memory and disk: an hour"],
   ["feeds", "a write with a change feed beside one without, delay and backlog; starts PostgreSQL: two minutes"],
   ["expiry", "three members serve a million expiring keys while one is replaced: five minutes"],
   ["restarts", "outcomes of writes while daemons restart in turn: a minute"],
