@@ -76,6 +76,29 @@ describe.each(["member", "client"] as const)("a %s", (role) => {
   });
 });
 
+test.each([false, true])("a member that joins later stores an emptied group; opened before: %s", async (opens) => {
+  const [stage, storage] = [new Stage(), newStorage()];
+  const first = await stage.start({ storage });
+  await (await first.open(["g", "a"], map)).mutate((m) => m.set("right", 1));
+  const backup = await backupOf(first, storage);
+  await (await first.open(["g", "newer"], map)).mutate((m) => m.set("wrong", 1));
+  await first.close();
+  await storage.open();
+  await importGroups(storage, backup, { ...renewal(), prefix: ["g"], emptyNewer: true });
+  await storage.close();
+  const far = await stage.peer("member", { storage });
+  const emptied = { epoch: far?.group(["g", "newer"])?.epoch, events: 0 };
+  expect(emptied.epoch).toBeGreaterThan(1);
+  const near = await stage.node("member");
+  if (opens) await near.open(["g", "newer"], map);
+  await near.connect("memory:/far");
+  await near.caughtUp();
+  await expect.poll(() => near.group(["g", "newer"]), SOON).toMatchObject(emptied);
+  await far?.close();
+  await near.close();
+  expect((await stage.node("member")).group(["g", "newer"])).toMatchObject(emptied);
+});
+
 test("a time before an earlier restore is out of reach", async () => {
   const [first, now] = [newStorage(), Date.now()];
   const node = await new Stage().start({ storage: first });
