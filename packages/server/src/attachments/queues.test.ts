@@ -1,5 +1,5 @@
 // A device keeps only the front of a long queue of parts in memory. The others return from its journal.
-import { type AnyCrdtType, StorageError, lwwMap, saveState } from "../index.ts";
+import { type AnyCrdtType, type Notice, StorageError, lwwMap, saveState } from "../index.ts";
 import { levelStorage } from "../level/index.ts";
 import { createKeyRing, sealed, sealedLog } from "../sealed/index.ts";
 import { describe, expect, test } from "vitest";
@@ -85,6 +85,32 @@ describe("a long queue", { tags: "deep" }, () => {
     await expect
       .poll(async () => [hub.held(), await ann.files.list(), await ann.node.superseded()], PATIENT)
       .toEqual([0, [], []]);
+  });
+
+  test("of encrypted parts above the budget is retried with one part at a time, and arrives once there is room", async () => {
+    const { server, client, users } = stage();
+    users.set("ann", { budget: { bytesMax: 3.5 * PART } });
+    const hub = await server({ types: [sealedLog] });
+    const keys = createKeyRing();
+    await keys.rotate();
+    const wrap = (type: AnyCrdtType) => sealed(type, keys);
+    const waiting = new Set<string>();
+    const onNotice = ({ code, group }: Notice) => void (code === "NOT_REPLICATED" && waiting.add(String(group)));
+    const ann = await client("ann", { types: [], heartbeatMs: 100, onNotice }, { wrap });
+    const ref = await ann.files.put(fileOf(COUNT * PART));
+    await expect.poll(() => waiting.size, PATIENT).toBeGreaterThanOrEqual(COUNT - 3);
+    const sent = () => ann.node.peers()[0]?.bytesOut ?? 0;
+    const [before, startedAt] = [sent(), performance.now()];
+    await new Promise((resolve) => setTimeout(resolve, 4000));
+    await expect.poll(sent, PATIENT).toBeGreaterThan(before + PART);
+    // The pauses grow from one heartbeat to sixteen.
+    const retries = 6 + (performance.now() - startedAt) / 800;
+    expect(sent() - before).toBeLessThan(retries * PART);
+    users.set("ann", {});
+    hub.node.recheckAccess();
+    await expect.poll(() => saveState(ann.node).getSnapshot().hasUnsent, PATIENT).toBe(false);
+    await ann.files.uploaded(ref);
+    expect(hub.held()).toBe(COUNT + 1);
   });
 
   test.each([[undefined], [[["notes"]]]])("of a member that replicates %j arrives", async (replicate) => {

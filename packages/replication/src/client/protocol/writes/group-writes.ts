@@ -20,7 +20,7 @@ export interface GroupWrites {
   copied?: { readonly server: Peer; readonly vector: VersionVector } | undefined;
   sent?: Sent | undefined;
   /** Why the server has last left writes waiting. */
-  obstacle?: string;
+  obstacle?: string | undefined;
   /** Kept from a rebase until its runs are confirmed. */
   base?: KnownBase | undefined;
   /** The last measurement of a document at the size limit. */

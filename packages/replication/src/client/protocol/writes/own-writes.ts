@@ -36,6 +36,7 @@ import { keepDeleted } from "../../rebase/deleted-writes.ts";
 import { NEEDS_KEYS, type Plan, WriteRecords } from "./group-writes.ts";
 import { stateAt } from "./known-base.ts";
 import { LostEvents } from "./lost-events.ts";
+import { PROBED_BYTES_MIN, Probes } from "./probes.ts";
 import { type Facts, type Step, keepsState, nextStep } from "./next-step.ts";
 import type { Outbox } from "./outbox.ts";
 import { OwnEpochs } from "./own-epochs.ts";
@@ -102,6 +103,7 @@ export class OwnWrites {
   readonly #sent: SentEvents;
   readonly #lost: LostEvents;
   readonly #replacements: Replacements;
+  readonly #probes = new Probes();
   /** Runs of which a notice has said that the server does not accept them yet. */
   readonly #reported = new WeakSet<Run>();
   /** The server follows each refusal with the message `refused`, which must be ignored for this group. */
@@ -219,6 +221,10 @@ export class OwnWrites {
     this.#link.answers.confirmed(group.key);
     this.sender.confirmed(group);
     this.#link.provisional.setAside.confirmed(group.key, run);
+    const passed = this.#reported.has(run) && this.records.of(group).obstacle;
+    // The others that have waited for it are retried by themselves again.
+    if (passed)
+      for (const record of this.records.byKey.values()) if (record.obstacle === passed) record.obstacle = undefined;
   }
 
   #mayWrite({ key }: Group): boolean {
@@ -409,6 +415,7 @@ export class OwnWrites {
   retry(server: Peer, now: number, hasLevel: (key: string) => boolean): void {
     const { table, heartbeatMs } = this.#environment;
     const open = new Set<string>();
+    const probed = new Map<string, Group[]>();
     const owed = [...this.epochs.tombstones.keys()].flatMap((key) => this.#core.groups.get(key) ?? []);
     for (const group of new Set([...table.active, ...owed, ...this.noted()])) {
       if (this.isLacking(group)) this.#core.selection.add(group.key);
@@ -417,8 +424,11 @@ export class OwnWrites {
       const [oldest, record] = [group.engine?.ownRuns()[0], this.records.of(group)];
       if (record.retry?.oldest !== oldest) record.retry = undefined;
       record.retry ??= { oldest, backoff: new Backoff(heartbeatMs, now) };
-      if (record.retry.backoff.take(now)) this.advance(server, group);
+      const reason = (oldest?.bytes.length ?? 0) >= PROBED_BYTES_MIN && !record.plan && this.obstacleOf(group);
+      if (reason && reason !== NEEDS_KEYS) void (probed.get(reason)?.push(group) ?? probed.set(reason, [group]));
+      else if (record.retry.backoff.take(now)) this.advance(server, group);
     }
+    for (const group of this.#probes.due(probed, heartbeatMs, now)) this.advance(server, group);
     for (const [key, record] of this.records.byKey) if (!open.has(key)) record.retry = undefined;
   }
 
