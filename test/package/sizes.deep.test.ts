@@ -77,7 +77,7 @@ const PAGES: { name: string; program: string; without: RegExp; isLending?: boole
 ];
 
 const project = mkdtempSync(join(tmpdir(), "coppice-sizes-"));
-beforeAll(async () => void (await install(project, ["yjs"])));
+beforeAll(async () => void (await install(project, ["yjs", "react"])));
 afterAll(() => rmSync(project, { recursive: true, force: true, maxRetries: 3 }));
 
 async function expectRecorded(name: string, bytes: number, { annotate }: TestContext): Promise<void> {
@@ -108,6 +108,13 @@ test("the code of the package has its recorded size", async (context) => {
 test("only a page that imports inspect loads it", async () => {
   expect((await bundlePage(TABS, project)).chunks.join()).not.toContain("waitingFor:");
   expect((await bundlePage(TABS + use("inspect", "coppice"), project)).chunks.join()).toContain("waitingFor:");
+});
+
+test("only a page that imports attachments loads them, although coppice/react has their hook", async () => {
+  const loads = async (program: string): Promise<boolean> =>
+    (await bundlePage(program, project)).modules.some((id) => id.includes("/attachments/"));
+  expect(await loads(TABS + use("useSaveState", "coppice/react"))).toBe(false);
+  expect(await loads(TABS + use("openAttachments", "coppice/attachments"))).toBe(true);
 });
 
 test("a page keeps the modules that are imported only for their effects", async () => {
