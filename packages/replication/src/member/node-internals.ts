@@ -95,6 +95,11 @@ export class NodeInternals {
     return peers.map(({ id, link, clockAheadMs }) => ({ id, addresses: link.addresses, clockOffsetMs: clockAheadMs }));
   }
 
+  /** @internal The linked peers of version 0.2.0 or later. */
+  peersAfter010(): PeerId[] {
+    return [...this.#driver.core.peers.values()].flatMap(({ id, features }) => (features.has("many-actors") ? id : []));
+  }
+
   /**
    * Deletes the subdocuments that a deletion has left, or that arrived after it. Unlike `Node.delete` it spares a root that another
    * server has created again.

@@ -126,3 +126,10 @@ test.each([
     { area: "versions", severity, groups: ["views/home"] },
   ]);
 });
+
+test("a program, which reports no version, is not taken for an unfinished upgrade", () => {
+  const facts = { members: members({}, { version: null }), peersAfter010: ["P1", "P2"] };
+  expect(problems(facts)).toEqual([]);
+  expect(diagnose({ ...WELL, ...facts }).find(({ area }) => area === "versions")?.message).toMatch(/programs.*: n2$/);
+  expect(problems({ ...facts, peersAfter010: ["P1"] })).toEqual([expect.stringMatching(/n2 reports no version/)]);
+});

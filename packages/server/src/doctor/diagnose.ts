@@ -24,6 +24,8 @@ export interface Facts extends MembersBody {
   readonly manyActors?:
     | { readonly groups: readonly string[]; readonly most: number; readonly olderNodes: number }
     | undefined;
+  /** The linked peers of version 0.2.0 or later. Their daemons report a version, so one that does not is a program. */
+  readonly peersAfter010?: readonly string[];
   readonly addresses: readonly string[];
   /** The peer ids and addresses that the settings name. */
   readonly configured: readonly string[];
@@ -195,10 +197,13 @@ function missing(member: Member, { notices, now }: Facts): Result {
       );
 }
 
-function versions({ members: all }: Facts): Result {
+function versions({ members: all, peersAfter010 = [] }: Facts): Result {
   const [own, ...others] = all.filter((member) => !isMissing(member));
-  const differing = others.filter(({ version }) => version !== own?.version);
-  if (differing.length === 0) return ok(`all reachable members run ${own?.version}`);
+  const programs = others.filter(({ peer, version }) => version === null && peersAfter010.includes(peer));
+  const differing = others.filter((member) => member.version !== own?.version && !programs.includes(member));
+  const except =
+    programs.length === 0 ? "" : `, except that programs report no version: ${programs.map(displayName).join(", ")}`;
+  if (differing.length === 0) return ok(`all reachable members run ${own?.version}${except}`);
   const list = differing.map((member) => `${displayName(member)} ${member.version ?? "reports no version"}`).join(", ");
   return warning(`this node runs ${own?.version}; ${list}`, "Finish the upgrade, one node at a time.");
 }

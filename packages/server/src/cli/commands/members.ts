@@ -96,7 +96,10 @@ function removeCommand(parent: Command, { streams }: CliContext): void {
     const missing = members.filter(isMissing);
     const older = members.filter((one) => !isMissing(one) && one.version === null);
     if (missing.length > 0) streams.err(`note: these will apply it when they reconnect: ${namesOf(missing)}\n`);
-    if (older.length > 0) streams.err(`note: these report no version, and may keep admitting it: ${namesOf(older)}\n`);
+    if (older.length > 0)
+      streams.err(
+        `note: these are programs or of version 0.1.0, and their own settings may admit it: ${namesOf(older)}\n`,
+      );
     for (const problem of rosterProblems) streams.err(`note: ${printable(problem)}\n`);
   });
 }

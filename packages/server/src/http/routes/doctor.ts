@@ -95,6 +95,7 @@ async function gatherFacts(app: FastifyInstance, context: DiagnosisContext): Pro
     manyActors: await manyActors(internals),
     now: Date.now(),
     members: members.list(),
+    peersAfter010: internals.peersAfter010(),
     rosterProblems: members.rosterProblems(),
     conditions: node.conditions(),
     addresses: node.addresses(),
