@@ -292,6 +292,21 @@ describe("clients", { tags: "deep" }, () => {
     expect([await states(ann.files), hub.held()]).toEqual([["complete"], 2]);
   });
 
+  test("a user without the level delete gives up a refused file, which another user's device then deletes", async () => {
+    const { server, client, users } = stage();
+    users.set("ann", { level: "write", budget: { bytesMax: 1.5 * PART } });
+    const hub = await server();
+    const [ann, bob] = [await client("ann"), await client("bob")];
+    const ref = await ann.files.put(fileOf(3 * PART));
+    await expect.poll(() => saveState(ann.node).getSnapshot()).toMatchObject({ hasUnsent: false, setAside: 2 });
+    await ann.files.delete(ref);
+    expect([await states(ann.files), await ann.node.superseded()]).toEqual([["deleting"], []]);
+    await expect.poll(() => states(bob.files)).toEqual(["deleting"]);
+    await bob.node.close();
+    await client("bob");
+    await expect.poll(async () => [hub.held(), await states(ann.files)]).toEqual([0, []]);
+  });
+
   test("a deletion that is made offline finishes after a restart and a connection", async () => {
     const { server, client } = stage();
     const hub = await server();
@@ -358,10 +373,42 @@ describe("members", { tags: "deep" }, () => {
     const second = await desktop.files.put(fileOf(10));
     await laptop.node.connect("memory:/desktop");
     await expect.poll(laptop.held).toBe(4);
-    const ids = async () => (await laptop.files.list()).map(({ id }) => id);
-    expect(await ids()).toEqual([first.id]);
+    // The second write has encrypted the whole index with the new key.
+    expect(await laptop.files.list()).toEqual([]);
     for (const key of keys.export()) await former.add(key);
-    await expect.poll(ids).toContain(second.id);
+    await expect
+      .poll(async () => new Set((await laptop.files.list()).map(({ hash }) => hash)))
+      .toEqual(new Set([first.hash, second.hash]));
+  });
+
+  test("parts whose entry has not arrived are not listed", async () => {
+    const { member } = stage();
+    const [desktop, laptop] = [await member("desktop"), await member("laptop")];
+    const { id } = await desktop.files.put(fileOf(10));
+    using part = await laptop.node.open([...PREFIX, id, 0], lwwRegister());
+    await part.mutate((register) => register.set(new Uint8Array(10)));
+    expect([laptop.held(), await laptop.files.list()]).toEqual([1, []]);
+  });
+
+  test("the entry goes if a device has deleted the file without the key of that entry", async () => {
+    const { member } = stage();
+    const [keys, former] = [createKeyRing(), createKeyRing()];
+    await keys.rotate();
+    for (const key of keys.export()) await former.add(key);
+    const start = () => member("desktop", {}, { wrap: (type) => sealed(type, keys) });
+    let desktop = await start();
+    const phone = await member("phone", { replicate: [["notes"]] }, { wrap: (type) => sealed(type, former) });
+    const [first, second] = [await desktop.files.put(fileOf(10)), await desktop.files.put(fileOf(10))];
+    await keys.rotate();
+    await desktop.files.delete(first);
+    await phone.node.connect("memory:/desktop");
+    await phone.files.delete(second);
+    await phone.node.deliver();
+    await expect.poll(async () => [desktop.held(), await states(desktop.files)]).toEqual([0, []]);
+    await desktop.node.close();
+    desktop = await start();
+    using index = await desktop.node.open([...PREFIX, "index"], sealed(lwwMap(), keys));
+    await expect.poll(() => index.value()).toEqual({});
   });
 
   test("a lazy member fetches on demand, and never gives up the only copy", async () => {

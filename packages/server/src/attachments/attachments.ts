@@ -258,7 +258,7 @@ export class Attachments implements Disposable {
 
   /**
    * Permanently deletes a file on every node. It takes a reference, or an item of {@link list}. Offline, the deletion finishes
-   * at the next connection. A client needs the access level `delete` (`FORBIDDEN`).
+   * at the next connection. A client needs the access level `delete` (`FORBIDDEN`), except for its own refused file.
    */
   async delete(ref: AttachmentRef, options: Pick<TransferOptions, "signal"> = {}): Promise<void> {
     checkNames("delete", options, SIGNAL);

@@ -1,7 +1,7 @@
 // Finishes what earlier calls and earlier runs have left: it releases confirmed uploads, and completes deletions.
 import "@coppice/storage/dispose-symbols";
 import type { FileGroups } from "./file-groups.ts";
-import { clearDeleted, deleteFile, entriesOf } from "./file-index.ts";
+import { clearDeleted, deleteFile, entriesOf, entryOf, isOutdated } from "./file-index.ts";
 import type { LocalCopies } from "./local-copies.ts";
 import { countParts } from "./manifest.ts";
 
@@ -68,10 +68,20 @@ export class Background {
     // A device that only reads has no need to download the index.
     if (groups.node.group(groups.indexId) === undefined) return;
     using index = await groups.openIndex(signal);
-    const entries = entriesOf(index);
     // With fewer groups it is an interrupted download, which the next read continues.
-    for (const { id, size } of entries) if ((held.get(id) ?? 0) > countParts(size)) this.follow(id, size);
-    for (const entry of entries) if (entry.state === "deleting") await deleteFile(groups, entry, signal);
+    for (const { id, size } of entriesOf(index)) if ((held.get(id) ?? 0) > countParts(size)) this.follow(id, size);
+    await index.synced({ signal });
+    // A device hears of the deletion of a closed group only if it asks.
+    for (const id of groups.isPartial ? held.keys() : [])
+      if (id !== undefined && entryOf(index, id) === undefined) await this.#ask(id).catch(ignore);
+    for (const entry of entriesOf(index))
+      if (entry.state === "deleting" || isOutdated(groups, entry)) await deleteFile(groups, entry, signal);
+  }
+
+  async #ask(id: string): Promise<void> {
+    const { signal } = this.#life;
+    using manifest = await this.#groups.open(id, "manifest", signal);
+    await manifest.synced({ signal });
   }
 
   close(): void {

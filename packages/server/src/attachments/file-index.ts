@@ -5,13 +5,13 @@ import { ReplicationError } from "@coppice/replication";
 import type { GroupId } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
 import { ignoring } from "./error.ts";
-import type { FileGroups, Index, PartName } from "./file-groups.ts";
+import type { FileGroups, Index } from "./file-groups.ts";
 import { forEach } from "./in-order.ts";
 import { ATTACHMENT_BYTES_MAX, type AttachmentRef, badField, isId } from "./reference.ts";
 
 /** An item of the result of `list`. A `complete` one is also a reference. */
 export interface ListedAttachment extends AttachmentRef {
-  /** When `put` began, in Unix milliseconds by its device's clock; 0 if only parts of the file were found. */
+  /** When `put` began, in Unix milliseconds by its device's clock. */
   readonly createdAt: number;
   /**
    * `complete`: `put` has finished on some device. `unfinished`: it has not, and `hash` is empty. `refused`: this device holds
@@ -29,14 +29,14 @@ export function entryOf(index: Index, id: string): ListedAttachment | undefined 
   const stored = index.read((map) => map.get(id));
   if (stored === undefined || !isId(id)) return undefined;
   const { size, type, name, hash, createdAt, isDeleted } = Object(stored) as ListedAttachment & { isDeleted?: true };
-  if (badField(stored, ["size", "type", "name"]) !== undefined || size > ATTACHMENT_BYTES_MAX) return leftOver(id);
+  if (badField(stored, ["size", "type", "name"]) !== undefined || size > ATTACHMENT_BYTES_MAX) return nameless(id);
   const isComplete = badField(stored, ["hash"]) === undefined;
   const state = isDeleted === true ? "deleting" : isComplete ? "complete" : "unfinished";
   return { id, size, type, name, hash: isComplete ? hash : "", createdAt: Number(createdAt) || 0, state };
 }
 
 /** Its entry may still arrive, so it must not look old to a program that cleans up. */
-function leftOver(id: string): ListedAttachment {
+function nameless(id: string): ListedAttachment {
   return { id, size: 0, type: "", name: "", hash: "", createdAt: Date.now(), state: "unfinished" };
 }
 
@@ -48,37 +48,24 @@ export function entriesOf(index: Index): ListedAttachment[] {
   return Object.keys(index.value()).flatMap((id) => entryOf(index, id) ?? []);
 }
 
-/** The entries, and the files of which this device has parts although their entry was refused or removed. */
+/**
+ * The entries, and the files with refused parts. Other parts without an entry say nothing, because the entry or its key may be
+ * under way.
+ */
 export async function listFiles(groups: FileGroups, signal: AbortSignal | undefined): Promise<ListedAttachment[]> {
   using index = await openSynced(groups, signal);
-  const found = new Map((index ? entriesOf(index) : []).map((entry) => [entry.id, entry]));
-  // Offline, a device that selects its groups may have fetched a file without its entry.
-  const isCurrent = !groups.isPartial || groups.saveState(groups.indexId).isOnline;
-  const checked = new Set<string>();
-  for (const group of isCurrent ? groups.held() : []) {
-    const id = groups.fileOf(group.id) as string;
-    if (found.has(id) || checked.has(id) || group.events === 0) continue;
-    checked.add(id);
-    if (await isLeftOver(groups, id, group.id.at(-1) as PartName, signal)) found.set(id, leftOver(id));
-  }
+  const entries = (index ? entriesOf(index) : []).filter((entry) => !isOutdated(groups, entry));
+  const found = new Map(entries.map((entry) => [entry.id, entry]));
   for (const state of await groups.setAside(groups.prefix)) {
     const id = groups.fileOf(state.id);
-    if (id !== undefined) found.set(id, { ...(found.get(id) ?? leftOver(id)), state: "refused" });
+    if (id !== undefined) found.set(id, { ...(found.get(id) ?? nameless(id)), state: "refused" });
   }
   return [...found.values()].sort((a, b) => a.createdAt - b.createdAt || (a.id < b.id ? -1 : 1));
 }
 
-/** An entry is also absent if its key has not arrived, or if this device has missed the file's deletion. */
-async function isLeftOver(groups: FileGroups, id: string, part: PartName, signal?: AbortSignal): Promise<boolean> {
-  try {
-    for (const name of ["manifest", part] as const) {
-      using group = await groups.open(id, name, signal);
-      await group.synced(signal && { signal });
-    }
-    return true;
-  } catch (error) {
-    return ignoring("NO_KEY", "GROUP_DELETED", "FORBIDDEN")(error) ?? false;
-  }
+/** Whether the file was deleted by a device that had not seen this entry, or could not decrypt it. */
+export function isOutdated(groups: FileGroups, { id, state }: ListedAttachment): boolean {
+  return state !== "deleting" && groups.isDeleted(id);
 }
 
 /** Undefined if the user may not read the index, but has refused files to deal with. */
@@ -105,19 +92,23 @@ export async function deleteFile(
   const entry = index && entryOf(index, id);
   const wasRefused = await discardRefused(groups, id);
   if (index === undefined || (index.access ?? "delete") !== "delete") {
-    if (wasRefused && entry === undefined) return;
-    throw new ReplicationError("FORBIDDEN", `deleting the attachment ${id} needs the access level delete`);
+    if (!wasRefused)
+      throw new ReplicationError("FORBIDDEN", `deleting the attachment ${id} needs the access level delete`);
+    // A device with that level will delete the parts that the server has accepted.
+    if (entry !== undefined && index?.access === "write") await record(index, { ...entry, state: "deleting" });
+    return;
   }
   // The reference may have arrived before the entry.
-  const known = { ...(entry ?? leftOver(id)), size: Math.max(entry?.size ?? 0, size), hash: entry?.hash || hash };
+  const known = { ...(entry ?? nameless(id)), size: Math.max(entry?.size ?? 0, size), hash: entry?.hash || hash };
   if (entry?.state !== "deleting") await record(index, { ...known, state: "deleting" });
   const wasOnline = groups.saveState(groups.indexId).isOnline;
   const [parts, manifest] = [groups.partIds(id, known.size), groups.partId(id, "manifest")];
   const { node } = groups;
   const remove = async (group: GroupId): Promise<void> => {
     checkAborted(signal);
-    // Offline, a client cannot delete a group that it lacks.
-    await node.delete(group, signal && { signal }).catch(wasOnline ? undefined : ignoring("UNKNOWN_GROUP"));
+    // Offline, no node can delete a group that it lacks.
+    if (wasOnline || node.group(group) !== undefined)
+      await node.delete(group, signal && { signal }).catch(wasOnline ? undefined : ignoring("UNKNOWN_GROUP"));
   };
   const width = node.login === undefined && groups.isPartial ? MEMBER_WIDTH : CLIENT_WIDTH;
   await forEach(parts, width, remove);
