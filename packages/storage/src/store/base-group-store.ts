@@ -34,7 +34,7 @@ import { bestCodec } from "./formats/packed-body.ts";
 import { tellRotten } from "./corrupt-files.ts";
 import { removeLooseParts, writeParts } from "./parts/loose-parts.ts";
 import { StoreEngine } from "./store-engine.ts";
-import { GROUP_SPACES, moveAside, recordKey, SLOTS, SUPERSEDED_SPACE, SWEEP_SPACE } from "./formats/store-keys.ts";
+import { BULK_SPACES, moveAside, recordKey, SLOTS, SUPERSEDED_SPACE, SWEEP_SPACE } from "./formats/store-keys.ts";
 import { recordHasJournalTail, storedGroup } from "./load-group.ts";
 import { decodeNote, noteKey } from "./formats/group-note.ts";
 import { decodeSuperseded, supersededKey } from "./formats/superseded.ts";
@@ -393,7 +393,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
   #reclaim(discarded: readonly Discarded[]): Promise<void> | undefined {
     if (discarded.length === 0 && this.#isReclaiming) return undefined;
     this.#isReclaiming = true;
-    return this.backend.reclaimSpace?.(discarded, GROUP_SPACES);
+    return this.backend.reclaimSpace?.(discarded, BULK_SPACES);
   }
 
   /** Where that fails they stay marked, and go the next time. */

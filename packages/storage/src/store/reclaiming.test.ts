@@ -8,6 +8,7 @@ import { cpSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Level } from "level";
 import { expect, onTestFinished, test } from "vitest";
 import type { StorageBackend } from "../backend.ts";
 import { levelStorage } from "../backends/level/index.ts";
@@ -79,6 +80,22 @@ test.for([
     damage: [],
     snapshot: { time: meta("cc", 1).time },
   });
+});
+
+test("level frees the confirmed writes that a client has retained in notes", async () => {
+  const path = folder();
+  // A compaction of the neighbouring keys takes up to 20 MB along.
+  const notes = IDS.flatMap((id) => Array.from({ length: 15 }, (_, n) => ({ id, name: `r${n}`, bytes: undefined })));
+  const first = await filled(levelStorage(path));
+  for (const note of notes) await first.commit({ notes: [{ ...note, bytes: randomBytes(1e6) }] });
+  await first.close();
+  // As after some use, the tables lie in one low level.
+  const settled = new Level(join(path, "db"));
+  await (settled as unknown as { compactRange(from: string, to: string): Promise<void> }).compactRange("", "~");
+  await settled.close();
+  const store = await start(levelStorage(path));
+  await store.commit({ forgotten: IDS, notes }, { sync: true });
+  await expect.poll(() => megabytesIn(path), { timeout: 20_000 }).toBeLessThan(1);
 });
 
 test("level frees what was still in its log, after a kill, and what a release has left", async () => {

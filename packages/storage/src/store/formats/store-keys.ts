@@ -53,6 +53,8 @@ export const GROUP_SPACES: readonly string[] = [
   QUARANTINE_SPACE,
   SUPERSEDED_SPACE,
 ];
+/** The spaces that can hold much of a group. A client retains its confirmed writes in notes of the kind `r`. */
+export const BULK_SPACES: readonly string[] = [...GROUP_SPACES, `${NOTE_SPACE}r`];
 
 /** Which of a group's two records. */
 export type Slot = 0 | 1;
