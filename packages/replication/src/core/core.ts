@@ -111,8 +111,8 @@ export class Core {
       [actorNode(options.actor(false)), nodeDigits(options.self)],
       () => this.role.confirmed,
     );
-    this.selection = new OwnSelection(this.peerTable, options.selections, this.#wake, (group, then) =>
-      this.table.load(group, then),
+    this.selection = new OwnSelection(this.peerTable, options.selections, this.#wake, (group, record) =>
+      this.housekeeping.largeWrites.confirm(group, record),
     );
     this.pipeline = this.#newPipeline();
     this.table = this.#newTable();

@@ -36,6 +36,8 @@ export class LargeWrites {
   readonly #environment: LargeWritesEnvironment;
   /** Loaded or parked. */
   readonly #groups = new Set<Group>();
+  /** The parked groups that a peer has confirmed. Each must be loaded to record that. */
+  readonly #confirmations = new WeakMap<Group, () => void>();
   #balancedAt = -Infinity;
   #retryAt = -Infinity;
 
@@ -47,6 +49,13 @@ export class LargeWrites {
   changed(group: Group): void {
     const isLarge = group.bytes >= WRITE_BYTES_MIN && group.engine?.isDocument === false && isOneWrite(group);
     if (isLarge && this.#environment.rules() !== undefined) this.#groups.add(group);
+    const record = group.engine && this.#confirmations.get(group);
+    if (record && this.#confirmations.delete(group) && group.epoch === 1) record();
+  }
+
+  /** Loads a parked group in its turn, and calls back. One comparison may confirm more groups than the memory holds. */
+  confirm(group: Group, record: () => void): void {
+    this.#confirmations.set(group, record);
   }
 
   get parked(): Group[] {
@@ -63,7 +72,8 @@ export class LargeWrites {
     for (const group of this.#groups) {
       const write = group.parked ?? ownWrite(group);
       if ((group.parked ?? group.engine) === undefined || !isOneWrite(group)) this.#groups.delete(group);
-      else if (write !== undefined) owed.push([rules.placeOf(group, write), group, write]);
+      else if (write !== undefined)
+        owed.push([this.#confirmations.has(group) ? -Infinity : rules.placeOf(group, write), group, write]);
       else if (group.bytes <= CONFIRMED_BYTES_MAX) confirmed.push(group);
     }
     let room = ROOM_BYTES;

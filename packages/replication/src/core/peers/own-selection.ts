@@ -10,7 +10,8 @@ import { Selections } from "../directory/selections.ts";
 
 const NONE: ReadonlySet<number> = new Set();
 
-type Load = (group: Group, then: () => void) => void;
+/** See `LargeWrites.confirm`. */
+type ConfirmParked = (group: Group, record: () => void) => void;
 
 /** What a role may add to the selecting of groups, where its peer decides what it gets. A member adds nothing. */
 export interface SelectionRules {
@@ -40,11 +41,16 @@ export class OwnSelection {
   readonly #standing: Set<string> | undefined;
   readonly selections: Selections = new Selections();
   readonly #wake: () => void;
-  readonly #load: Load;
+  readonly #confirmParked: ConfirmParked;
   #rules: SelectionRules | undefined;
 
-  constructor(peers: PeerTable, standing: readonly string[] | undefined, wake: () => void, load: Load) {
-    this.#load = load;
+  constructor(
+    peers: PeerTable,
+    standing: readonly string[] | undefined,
+    wake: () => void,
+    confirmParked: ConfirmParked,
+  ) {
+    this.#confirmParked = confirmParked;
     this.#peers = peers;
     this.#wake = wake;
     this.#standing = standing && new Set(standing);
@@ -86,7 +92,8 @@ export class OwnSelection {
   heard(peer: Peer, group: Group, vector: VersionVector): void {
     const confirmed = (run: Run): void => this.#rules?.confirmed(group, run);
     if (peer.isPartial || peer.isTransient) return;
-    if (group.parked && vector.includes(group.vector)) return this.#load(group, () => this.heard(peer, group, vector));
+    if (group.parked && vector.includes(group.vector))
+      return this.#confirmParked(group, () => this.heard(peer, group, vector));
     if (group.engine?.unacknowledged.acknowledge(vector, confirmed) !== true) return;
     // What was journalled once more behind the last snapshot goes with the next.
     group.snapshotVersion = -1;
