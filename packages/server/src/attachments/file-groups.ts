@@ -83,8 +83,13 @@ export class FileGroups {
     return [...groups].filter((group) => this.fileOf(group.id) !== undefined && !isVacant(group));
   }
 
-  isDeleted(id: string): boolean {
-    return this.node.group(this.partId(id, "manifest"))?.phase === "deleted";
+  /**
+   * Whether the manifest was deleted after an epoch of another group. A restore begins later epochs, and this device may not have
+   * heard yet that it has brought the manifest back.
+   */
+  isDeleted(id: string, afterEpoch: number = 0): boolean {
+    const manifest = this.node.group(this.partId(id, "manifest"));
+    return manifest?.phase === "deleted" && manifest.epoch > afterEpoch;
   }
 
   saveState(below: Tuple): SaveState {

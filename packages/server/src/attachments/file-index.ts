@@ -65,7 +65,7 @@ export async function listFiles(groups: FileGroups, signal: AbortSignal | undefi
 
 /** Whether the file was deleted by a device that had not seen this entry, or could not decrypt it. */
 export function isOutdated(groups: FileGroups, { id, state }: ListedAttachment): boolean {
-  return state !== "deleting" && groups.isDeleted(id);
+  return state !== "deleting" && groups.isDeleted(id, groups.node.group(groups.indexId)?.epoch);
 }
 
 /** Undefined if the user may not read the index, but has refused files to deal with. */
@@ -125,8 +125,10 @@ export async function deleteFile(
 /** Removes what this device has left of a file that is deleted: parts that came later or were set aside, and its pin. */
 export async function clearDeleted(groups: FileGroups, id: string): Promise<void> {
   const { node } = groups;
+  const held = groups.held(id);
+  if (!groups.isDeleted(id, Math.max(0, ...held.map(({ epoch }) => epoch)))) return;
   if (groups.isPartial) await node.unpin(groups.fileId(id));
-  await forEach(groups.held(id), CLIENT_WIDTH, (group) => node.delete(group.id).catch(ignoring("FORBIDDEN")));
+  await forEach(held, CLIENT_WIDTH, (group) => node.delete(group.id).catch(ignoring("FORBIDDEN")));
   await discardRefused(groups, id);
 }
 

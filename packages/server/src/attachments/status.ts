@@ -19,7 +19,8 @@ export async function statusOf(
 ): Promise<AttachmentStatus> {
   const { hasUnsent, isOnline } = groups.saveState(groups.fileId(id));
   if ((await groups.setAside(groups.fileId(id))).length > 0) return "refused";
-  if (groups.isDeleted(id)) return "missing";
+  // A peer may have restored it since.
+  if (groups.isDeleted(id) && (hasUnsent || !isOnline)) return "missing";
   using index = groups.node.group(groups.indexId) && (await groups.openIndex(signal));
   const entry = index && entryOf(index, id);
   if (entry?.state === "deleting") return "missing";
