@@ -11,12 +11,13 @@ const PROGRAM = join(import.meta.dirname, "run.mjs");
 /** Parts that the kit leaves out if it lacks a program or the data of a release, with what it prints for a missing program. */
 const OPTIONAL_PARTS = {
   "0.2.0 devices": undefined,
-  "0.4.0 linked devices": undefined,
+  "0.5.0 linked devices": undefined,
   "0.2.0 in SQLite": "what SQLite stored",
   "0.2.0 fleet": "what PostgreSQL stored",
   "0.3.0 office": undefined,
   "0.4.0 jobs": undefined,
-  "0.4.0 mixed fleet": "what PostgreSQL stored",
+  "0.5.0 photos": undefined,
+  "0.5.0 mixed fleet": "what PostgreSQL stored",
   browser: "what a browser stored",
 };
 

@@ -70,6 +70,7 @@ const makers = {
   devices: () => makeWith("devices"),
   office: () => makeWith("office"),
   jobs: () => makeWith("jobs", bin),
+  photos: () => makeWith("photos", bin),
   fleet: () => makeWith("fleet", bin),
   browser: () => makeWith("browser"),
 };

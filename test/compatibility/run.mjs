@@ -90,7 +90,7 @@ const PROGRAMS = [
   ["tables", "maps", "lists", "users", "hooks"],
   ["validation", "sealed", "history", "sign-out", "files"],
   ["pairing", "own-libp2p"],
-  ["office", "jobs"],
+  ["office", "jobs", "photos"],
   ...(hasPostgres ? [["fleet"]] : []),
 ];
 const STRICT = { strict: true, skipLibCheck: false, target: "es2022" };
@@ -175,6 +175,8 @@ function storedBy(version) {
   if (keeps(version, "office"))
     checks.push(() => run(`${version} office`, ["data/office-stored.mjs", folder, scratch]));
   if (keeps(version, "jobs")) checks.push(() => run(`${version} jobs`, ["data/jobs-stored.mjs", folder, scratch, bin]));
+  if (keeps(version, "photos"))
+    checks.push(() => run(`${version} photos`, ["data/photos-stored.mjs", folder, scratch, bin]));
   if (hasPostgres && keeps(version, "fleet"))
     checks.push(() => run(`${version} fleet`, ["data/fleet-stored.mjs", folder, scratch, bin]));
   return checks;
