@@ -45,6 +45,8 @@ export interface Groups {
   values(): Iterable<Group>;
   /** Read-only views of every group, which do not wake resting ones. */
   views(): Iterable<GroupView>;
+  /** Whether sums have the present content of a group. They lack its latest events until their commit begins. */
+  isInSums(group: Group): boolean;
   /** For the functions of `directory-queries.ts`. */
   contents(): DirectoryContents;
 }
@@ -290,6 +292,10 @@ export class GroupDirectory implements Groups {
     }
     if (prefix !== "") this.#lastDomain = { start: `${prefix}!`, number };
     return number;
+  }
+
+  isInSums(group: Group): boolean {
+    return this.#rows.has(group.row, COUNTED) && equalDigest(this.#rows.digest(group.row), group.digest());
   }
 
   /** Keeps row and domain in step with the group's digest, or gives them another one; returns whether it had changed. */

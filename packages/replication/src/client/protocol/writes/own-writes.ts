@@ -612,10 +612,10 @@ export class OwnWrites {
     if (this.isUnsettled(group)) this.#core.selection.add(group.key);
   }
 
-  /** A sum has shown that the server has the same events. */
+  /** A sum has shown that the server has the same events. It says nothing of events that the own sum does not have yet. */
   onEqual(group: Group): void {
-    if (!this.uploads.isAnswered(group) && !this.#lost.isOpen(group) && group.vector.size > 0)
-      this.uploads.foundEqual(group);
+    if (this.uploads.isAnswered(group) || this.#lost.isOpen(group) || group.vector.size === 0) return;
+    if (this.#core.groups.isInSums(group)) this.uploads.foundEqual(group);
   }
 
   /** Returns false if the answer must be ignored, because the retained runs are still being read. */
