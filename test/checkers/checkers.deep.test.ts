@@ -74,6 +74,9 @@ describe("the clients' checker", LIMIT, () => {
 
   test("holds under the default faults", () => expectToHold("clients", "--faults default"));
 
+  // A round has one restore, and its outcome depends on which client returns first.
+  test("holds after restores", () => expectToHold("clients", "--faults restore --steps 110 --seconds 20", ["restore"]));
+
   test("sets nothing aside under everyday faults", () =>
     expectToHold("clients", "--faults links,client-restart,client-kill,server-restart,server-kill,idle,tokens"));
 

@@ -40,6 +40,20 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
     oracle: "delivery",
     hasChecks: true,
   },
+  {
+    name: "a sum confirms events that it does not have yet",
+    file: `${REPLICATION}/client/protocol/writes/own-writes.js`,
+    find: "this.#core.groups.isInSums(group)",
+    replace: "true",
+    oracle: "confirmation",
+  },
+  {
+    name: "the mark of a document that follows an unmarked write cannot be stored",
+    file: `${REPLICATION}/client/rebase/write-sequence.js`,
+    find: '.replace("-", "_")',
+    replace: "",
+    oracle: "exception",
+  },
 ].map(regression);
 
 /**

@@ -1,6 +1,8 @@
 import type { Random } from "../../simulation/random.ts";
 import type { Client } from "./client.ts";
 import { crashImage } from "./crash-image.ts";
+import type { Device } from "./device.ts";
+import type { Workload } from "./workload.ts";
 import type { World } from "./world.ts";
 
 /** `check` is no event: servers have checks, and some writes are invalid. */
@@ -25,12 +27,14 @@ const CLOCK_OFFSETS_MS = [0, 10, -10, 120, -120, 400 * 24 * 60].map((minutes) =>
 /** Starts faults, and ends each some steps of the round later. */
 export class Faults {
   readonly #world: World;
+  readonly #workload: Workload;
   readonly #random: Random;
   readonly #pending: { readonly step: number; readonly run: () => unknown }[] = [];
   #step = 0;
   #hasBackup = false;
 
-  constructor(world: World, random: Random) {
+  constructor(world: World, workload: Workload, random: Random) {
+    this.#workload = workload;
     this.#world = world;
     this.#random = random;
   }
@@ -99,9 +103,18 @@ export class Faults {
       return this.#after(5, 35, () => backbone.heal());
     }
     device.links(change);
-    if (change === "reset") return;
-    this.#after(5, 65, () => {
-      report.note(`${device.name} is online`);
+    if (change !== "reset") this.#reconnectAfter(5, 65, device);
+  }
+
+  #keepAway({ device }: Client): void {
+    this.#world.report.note(`${device.name} stays away`);
+    device.links("partition");
+    this.#reconnectAfter(60, 100, device);
+  }
+
+  #reconnectAfter(least: number, most: number, device: Device): void {
+    this.#after(least, most, () => {
+      this.#world.report.note(`${device.name} is online`);
       device.links("heal");
       device.links("reset");
     });
@@ -133,15 +146,20 @@ export class Faults {
     });
   }
 
-  /** Once in a round, all servers go back to earlier copies of their directories. */
+  /**
+   * Once in a round, all servers go back to earlier copies of their directories. Before that, the clients type in turn, and one of
+   * them may then stay away. So the others hold confirmed edits that follow a lost one.
+   */
   #restoreServers(): void {
     if (this.#hasBackup) return;
     this.#hasBackup = true;
-    const { servers, history, report } = this.#world;
+    const { servers, clients, history, report } = this.#world;
     const from = history.tick();
     const backups = servers.map((server) => ({ server, directory: crashImage(server.directory) }));
-    this.#after(15, 55, async () => {
+    for (const client of [...clients, ...clients]) this.#after(0, 12, () => this.#workload.write(client, "doc/0"));
+    this.#after(25, 55, async () => {
       report.note("the servers are restored");
+      if (this.#random.chance(0.8)) this.#keepAway(this.#random.pick(clients));
       history.restores.push({ from, to: history.tick() });
       await Promise.all(servers.map((server) => server.kill(false)));
       for (const { server, directory } of backups) server.directory = directory;

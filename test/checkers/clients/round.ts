@@ -77,7 +77,7 @@ async function writeUnderFaults({ seed, options, faults: chosen, signal }: Clien
   const [random, plan] = [new Random(seed, "steps"), new Random(seed, "faults")];
   const invalidShare = chosen.includes("check") ? 0.04 : 0;
   const workload = new Workload(world, new Random(seed, "writes"), { invalidShare, undoShare: 0.1, plant: undefined });
-  const faults = new Faults(world, plan);
+  const faults = new Faults(world, workload, plan);
   const events = chosen.filter((fault) => fault !== "check");
   const deck = new Deck(events, plan);
   await openEverywhere(world, FIRST_GROUPS);

@@ -3,6 +3,7 @@ import { createActor, unixMs } from "@coppice/crdt";
 import { Core, type CoreEffects, type CoreOptions, type Group, nodeBytes } from "@coppice/replication/testing";
 import { type GroupCommit, type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
 import { drawProtocol } from "../features.ts";
+import { Random } from "../random.ts";
 import { type Content, TYPES, contentIn, drawOperation, perform } from "./content.ts";
 import type { Ledger, Write } from "./ledger.ts";
 import { ModelStore } from "./model-store.ts";
@@ -18,6 +19,8 @@ export interface Role {
   /** A commit has reached the store. */
   stored?(): void;
 }
+
+const UPGRADE_SHARE = 0.2;
 
 const nothing = (): void => {};
 
@@ -93,12 +96,19 @@ export class Host {
       const isAtEnd = journalEnd?.position === nextPosition;
       core.addStored(isAtEnd ? { ...row, journalEnd } : row, records.length > 0);
     }
+    this.#mayBeUpgraded();
     for (const note of this.store.notes.values())
       if (note.name.startsWith("w")) core.serverLink?.provisional.notes.take(note, false);
       else if (note.name.startsWith("o")) core.serverLink?.provisional.sequence.take(note);
     for (const note of this.store.notes.values()) if (note.name === "i") core.serverLink?.retention.runs.take(note);
     for (const group of core.groups.values()) if (group.hasJournalTail) core.load(group, nothing);
     return core;
+  }
+
+  /** Releases up to 0.4.0 leave their unsent writes without marks of their order. */
+  #mayBeUpgraded(): void {
+    if (!new Random(this.#stage.seed, `upgrade ${this.name} ${this.#starts}`).chance(UPGRADE_SHARE)) return;
+    for (const [key, { name }] of this.store.notes) if (name.startsWith("o")) this.store.notes.delete(key);
   }
 
   #effects(): CoreEffects {

@@ -69,7 +69,7 @@ export class ModelStore {
       : undefined;
   }
 
-  /** In the order of the real store. Throws for a record that does not continue its journal. */
+  /** In the order of the real store. Throws for a record that does not continue its journal, and for a name that no key can hold. */
   commit({
     superseded = [],
     forgotten = [],
@@ -81,6 +81,7 @@ export class ModelStore {
     notes = [],
   }: GroupCommit): void {
     for (const note of notes) {
+      if (!/^[a-z][\w.]*$/.test(note.name)) throw new TypeError(`a note cannot have the name ${note.name}`);
       if (note.bytes === undefined) this.notes.delete(encodeGroupId(note.id) + note.name);
       else this.notes.set(encodeGroupId(note.id) + note.name, note);
     }

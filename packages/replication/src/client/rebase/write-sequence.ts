@@ -80,7 +80,9 @@ export class WriteSequence {
   }
 
   #add({ id, key }: Named, mark: Mark): void {
-    const batch = this.#unstored.get(key) ?? { id, key, name: ORDER_NOTE + mark.join("."), marks: [] };
+    // A write can inherit the negative place of an unmarked one, and the name of a note has no minus sign.
+    const name = ORDER_NOTE + mark.join(".").replace("-", "_");
+    const batch = this.#unstored.get(key) ?? { id, key, name, marks: [] };
     batch.marks.push(mark);
     this.#unstored.set(key, batch);
     this.#batches.add(batch);
