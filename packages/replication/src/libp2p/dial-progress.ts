@@ -3,8 +3,13 @@
 /** Gets libp2p's progress events of one dial. */
 export type OnDialEvent = (event: { readonly type: string }) => void;
 
-/** The time for a step on a fast line. It equals the time for which a starting node waits anyway. */
-const STEP_MS_MIN = 2000;
+/**
+ * The longest round trip that is waited for without evidence of a slow line. It equals the time for which a starting node waits
+ * anyway. A proxy or a mobile network accepts a socket at once, so a quick first step is no evidence of a fast line.
+ */
+const ROUND_TRIP_MS_MAX = 2000;
+/** libp2p reports nothing between the choice of an encryption and the end of its handshake. */
+const ENCRYPTION_ROUND_TRIPS = 2;
 /** A handshake through a relay crosses two lines, so it takes longer than the steps before it. */
 const STEP_GROWTH = 3;
 
@@ -22,12 +27,14 @@ export class DialProgress {
 
   /** The other events precede the first answer. */
   readonly onEvent: OnDialEvent = ({ type }) => {
-    if (/^upgrader:|^circuit-relay:(?!open-connection)/.test(type)) this.step();
+    if (/^upgrader:|^circuit-relay:(?!open-connection)/.test(type))
+      this.step(type.includes("encrypt") ? ENCRYPTION_ROUND_TRIPS : 1);
   };
 
-  step(): void {
+  /** @param roundTrips those of the step that begins */
+  step(roundTrips: number = 1): void {
     const now = performance.now();
-    this.#stepMsMax = Math.max(this.#stepMsMax, STEP_MS_MIN, STEP_GROWTH * (now - this.#steppedAt));
+    this.#stepMsMax = Math.max(this.#stepMsMax, roundTrips * ROUND_TRIP_MS_MAX, STEP_GROWTH * (now - this.#steppedAt));
     this.#steppedAt = now;
   }
 }
