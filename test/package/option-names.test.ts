@@ -96,6 +96,7 @@ const THROWING: Calls = {
   "SignalOptions acknowledgeLoss": (odd) => node.acknowledgeLoss(odd),
   "CaughtUpOptions caughtUp": (odd) => node.caughtUp(odd),
   "SignalOptions whenPinned": (odd) => node.whenPinned("views", odd),
+  "RemoveSupersededOptions removeSuperseded": (odd) => node.removeSuperseded("views", 1, 1, odd),
   "DeliverOptions deliver": (odd) => node.deliver(odd),
   "LeaveOptions leave": (odd) => node.leave(odd),
   "ShareOptions share": (odd) => node.share("views", "read", odd),

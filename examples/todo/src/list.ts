@@ -47,9 +47,8 @@ export async function openList(node: Node, ring: KeyRing, files: Files, print: (
   const recreate = async (): Promise<void> => (await open()).close();
   list.subscribe(show);
   list.onDelete(() => void recreate().then(show, (error: unknown) => print(String(error))));
-  // A copy of the present epoch has another cause: it waits for a new key.
   const copies = async (): Promise<SupersededGroup[]> =>
-    (await node.superseded()).filter(({ id, epoch }) => String(id) === String(LIST_ID) && epoch < list.status.epoch);
+    (await node.superseded()).filter(({ id, awaitsKey }) => String(id) === String(LIST_ID) && !awaitsKey);
   if ((await copies()).length > 0) print(SET_ASIDE);
   return {
     items,

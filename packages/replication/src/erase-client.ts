@@ -7,6 +7,7 @@ import { type BaseNode, openRole } from "./node/base-node.ts";
 import { saveState } from "./node/save-state.ts";
 import { startOptions } from "./node/start-node.ts";
 import { type OptionNames, type SignalOptions, checkNames, invalid } from "./option-checks.ts";
+import type { SupersededGroup } from "./replica/superseded.ts";
 
 /** Options of `eraseClient`. */
 export interface EraseOptions extends SignalOptions {
@@ -73,8 +74,9 @@ function isErasable(storage: unknown): storage is Erasable {
 async function checkSaved(node: BaseNode): Promise<void> {
   const { hasUnsent, setAside } = saveState(node).getSnapshot();
   if (!hasUnsent && setAside === 0) return;
-  if (!hasUnsent && (await node.superseded()).every(({ writes }) => writes?.every(({ isCorrected }) => isCorrected)))
-    return;
+  const isNeedless = ({ awaitsKey, writes }: SupersededGroup): unknown =>
+    awaitsKey ?? writes?.every(({ isCorrected }) => isCorrected);
+  if (!hasUnsent && (await node.superseded()).every(isNeedless)) return;
   const reason = hasUnsent
     ? 'the server has not confirmed every write: wait for the status "saved on the server"'
     : "some writes were set aside: recover or remove the states in node.superseded()";

@@ -88,6 +88,7 @@ export type { NewShare, Share, ShareOptions } from "./access/shares.ts";
 export type { ListGroupsOptions, ListedGroup } from "./member/stored-groups.ts";
 export type { Feed, FeedChange, FeedStatus, FeedSweep, FeedUser, FeedVersion } from "./node/feed.ts";
 export type { DeliverOptions } from "./member/deliver.ts";
+export type { RemoveSupersededOptions } from "./node/remove-superseded.ts";
 export type { LeaveOptions, LeaveReport } from "./member/leave.ts";
 export type { CaughtUpOptions, CaughtUpProgress } from "./member/caught-up.ts";
 export type { Condition, ConditionKind } from "./member/condition.ts";

@@ -2,7 +2,7 @@
 import { decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { nextStep } from "./client/protocol/writes/next-step.ts";
 import type { Level } from "./core/wire/messages.ts";
-import { FIRST_SERIAL, FIRST_UNREAD_SERIAL } from "./keys/readable-copies.ts";
+import { FIRST_SERIAL, FIRST_UNREAD_SERIAL } from "./replica/copy-serials.ts";
 import { type BaseNode, openRole } from "./node/base-node.ts";
 import { type GroupFacts, groupFacts } from "./node/group-facts.ts";
 import type { Role, SaveFacts } from "./node/role.ts";
@@ -101,7 +101,7 @@ export async function inspect(node: BaseNode): Promise<InspectedGroup[]> {
       bytes,
       // A deletion is no event.
       unsent: isAlone ? 0 : events || Number(isOwed && (isDeleted || (writes?.owes ?? group?.isEmpty) === true)),
-      setAside: aside.reduce((sum, state) => sum + (state.writes?.length || 1), 0),
+      setAside: aside.reduce((sum, state) => sum + (state.awaitsKey ? 0 : state.writes?.length || 1), 0),
       waitingFor: wait?.[0] ?? null,
       reason: [wait?.[1], setAsideReason(aside)].filter(Boolean).join("; "),
     };

@@ -2,6 +2,7 @@
 import type { BaseGroupStorage } from "@coppice/storage";
 
 export const NODE_SECRETS = [
+  "empty-subdocuments",
   "expiry",
   "first-copy",
   "former-states",

@@ -208,6 +208,7 @@ export {
   parseShareLink,
   planRestore,
   type DeliverOptions,
+  type RemoveSupersededOptions,
   type LeaveOptions,
   type LeaveReport,
   type CaughtUpOptions,

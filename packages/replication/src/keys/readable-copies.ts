@@ -5,11 +5,7 @@ import { type SupersededState, formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import type { Driver } from "../node/driver.ts";
 import { removeSuperseded } from "../node/remove-superseded.ts";
-
-/** The serials of copies are from this up to its double. Other states have a count, 32 bits of a digest, or a date. */
-export const FIRST_SERIAL: number = 2 ** 33;
-/** From here on, they are of copies that the device has not tried to read, for lack of their type. */
-export const FIRST_UNREAD_SERIAL: number = 1.5 * FIRST_SERIAL;
+import { FIRST_SERIAL, FIRST_UNREAD_SERIAL, isCopy } from "../replica/copy-serials.ts";
 
 interface ReadableCopiesEnvironment {
   /** The types whose keys this device has for a group; undefined if its keys are not loaded yet. */
@@ -67,7 +63,7 @@ export class ReadableCopies {
     const store = (body: Uint8Array, at: number): void =>
       this.#driver.core.pipeline.supersede({ ...engine.meta(), journalPosition: 0, body, serial: at });
     const noticeLocked = (): void => {
-      const message = `group ${formatGroupId(id)} cannot be decrypted; add the newest key, or see superseded()`;
+      const message = `group ${formatGroupId(id)} cannot be decrypted; add the newest key`;
       // An open group reports its locked writes itself.
       if (group.handles === 0) this.#driver.notice("NO_KEY", message, { group: id });
     };
@@ -132,8 +128,4 @@ export class ReadableCopies {
       driver.tellTick();
     }
   }
-}
-
-function isCopy({ serial = 0 }: Pick<SupersededState, "serial">): boolean {
-  return Math.floor(serial / FIRST_SERIAL) === 1;
 }

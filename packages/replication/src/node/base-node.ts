@@ -8,6 +8,7 @@ import type { LoginStatus } from "../client/protocol/own-credentials.ts";
 import { keptType } from "../core/group/kept-state.ts";
 import { checkFunction } from "../error.ts";
 import { type OptionNames, type SignalOptions, checkNames, checkSignal, invalid } from "../option-checks.ts";
+import { awaitsKey } from "../replica/copy-serials.ts";
 import type { GroupStatus } from "../replica/group-status.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { PeerEvent } from "../replica/subscriptions.ts";
@@ -23,7 +24,7 @@ import type { Driver } from "./driver.ts";
 import { type GroupListOptions, listGroups } from "./group-list.ts";
 import { statusOf } from "./group-status.ts";
 import type { PeerStatus } from "./node-reports.ts";
-import { removeSuperseded } from "./remove-superseded.ts";
+import { type RemoveSupersededOptions, removeSuperseded } from "./remove-superseded.ts";
 import type { OpenOptions, Role } from "./role.ts";
 import { checkType } from "./settings.ts";
 
@@ -132,11 +133,13 @@ export class BaseNode implements AsyncDisposable {
   /**
    * Lists the states that were set aside: those of deleted or recreated groups with local writes that no peer is known
    * to have (notice `MOVED_ASIDE`), and on a client those with writes that were refused or could not be rebased (notice
-   * `WRITE_REFUSED`), which have a `serial`. They are counted in the save state's `setAside` until they are removed.
+   * `WRITE_REFUSED`), which have a `serial`. They are counted in the save state's `setAside` until they are removed. The
+   * list also has the readable copies of encrypted groups, with `awaitsKey`.
    */
   async superseded(): Promise<readonly SupersededGroup[]> {
     this.#driver.checkOpen();
-    return await listSuperseded(await this.#driver.committed());
+    const states = await listSuperseded(await this.#driver.committed());
+    return states.map((state) => (awaitsKey(this.#driver.core.groups, state) ? { ...state, awaitsKey: true } : state));
   }
 
   /**
@@ -158,9 +161,23 @@ export class BaseNode implements AsyncDisposable {
     );
   }
 
-  /** Permanently removes a set-aside state, and resolves to whether it existed. */
-  async removeSuperseded(id: GroupId, epoch: number, serial?: number): Promise<boolean> {
+  /**
+   * Permanently removes a set-aside state, and resolves to whether it did. A state with `awaitsKey` stays unless `force` is true,
+   * because the device could not read its group without it.
+   */
+  async removeSuperseded(
+    id: GroupId,
+    epoch: number,
+    serial?: number,
+    options: RemoveSupersededOptions = {},
+  ): Promise<boolean> {
     this.#driver.checkOpen();
+    checkNames("removeSuperseded", options, { force: true });
+    const named =
+      serial === undefined
+        ? await findSuperseded(await this.#driver.committed(), id, epoch, serial)
+        : { id, epoch, serial };
+    if (options.force !== true && named !== undefined && awaitsKey(this.#driver.core.groups, named)) return false;
     const wasThere = await removeSuperseded(this.#driver, id, epoch, serial);
     this.#driver.tellTick();
     return wasThere;
@@ -201,6 +218,7 @@ export class BaseNode implements AsyncDisposable {
   async whenPinned(id: GroupId, options: SignalOptions = {}): Promise<void> {
     this.#driver.checkOpen();
     await this.#role.whenPinned(id, checkSignal("whenPinned", options));
+    await Promise.all(Array.from(this.#driver.pinWatchers, (watcher) => watcher(id)));
     await this.sync(options);
   }
 

@@ -93,6 +93,8 @@ export class Driver {
   readonly subscriptions: Subscriptions = new Subscriptions(this);
   /** Notices since the start, by code. */
   readonly noticed: Map<string, number> = new Map();
+  /** Awaited by `whenPinned`, once the groups of a pin have arrived. */
+  readonly pinWatchers: Set<(id: GroupId) => Promise<void>> = new Set();
   /** Those of dashboards. They get each notice, whatever the option `onNotice` is. */
   declare noticeWatchers?: Set<(notice: Notice) => void>;
   readonly interruptions: Interruptions = new Interruptions();

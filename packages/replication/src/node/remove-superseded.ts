@@ -6,6 +6,12 @@ import { baseNoteName, baseOf } from "../client/rebase/state-patches.ts";
 import { findSuperseded } from "../replica/superseded.ts";
 import type { SetAside } from "./set-aside.ts";
 
+/** Options of `Node.removeSuperseded`. */
+export interface RemoveSupersededOptions {
+  /** Whether to remove a state with `awaitsKey` too. Default false. */
+  readonly force?: boolean | undefined;
+}
+
 /** The part of `Driver` that a removal needs. The driver removes states itself, so it cannot be imported here. */
 export interface RemovalEnvironment {
   readonly core: Core;

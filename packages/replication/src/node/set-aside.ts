@@ -1,12 +1,14 @@
 // Keeps the list of a node's superseded states in memory, for the save state.
 import { type BaseGroupStorage, type SupersededState, encodeGroupId } from "@coppice/storage";
+import type { Groups } from "../core/directory/group-directory.ts";
+import { awaitsKey } from "../replica/copy-serials.ts";
 
 type StateName = Pick<SupersededState, "id" | "epoch" | "serial">;
 
 export class SetAside {
   readonly #storage: BaseGroupStorage;
-  /** The group key of each state, by its name. */
-  readonly #states = new Map<string, string>();
+  /** By name. */
+  readonly #states = new Map<string, StateName & { readonly key: string }>();
   #loading: Promise<void> | undefined;
 
   constructor(storage: BaseGroupStorage) {
@@ -15,7 +17,12 @@ export class SetAside {
 
   /** A group's key once for each of its states. */
   get keys(): string[] {
-    return [...this.#states.values()];
+    return Array.from(this.#states.values(), ({ key }) => key);
+  }
+
+  /** The same without the states that only await a key. */
+  conflicts(groups: Groups): string[] {
+    return [...this.#states.values()].flatMap((state) => (awaitsKey(groups, state) ? [] : state.key));
   }
 
   /** Adds the stored states; idempotent. */
@@ -35,7 +42,8 @@ export class SetAside {
   }
 
   add(state: StateName): void {
-    this.#states.set(nameOf(state), encodeGroupId(state.id));
+    const { id, epoch, serial } = state;
+    this.#states.set(nameOf(state), { id, epoch, ...(serial !== undefined && { serial }), key: encodeGroupId(id) });
   }
 
   async remove(id: StateName["id"], epoch: number, serial: number | undefined): Promise<void> {

@@ -59,7 +59,7 @@ class UnsentGroups {
       // A retained deletion has no group.
       unsent: [...new Set([...unsent.map(({ key }) => key), ...(this.#driver.serverLink?.retention.due ?? [])])],
       unstored: unstored.map(({ key }) => key),
-      setAside: this.#driver.setAside.keys,
+      setAside: this.#driver.setAside.conflicts(core.groups),
       obstacles: unsent.flatMap((group) => {
         const reason = this.#driver.serverLink?.writes.obstacleOf(group);
         return reason && reason !== NEEDS_KEYS ? [[group.key, reason] as const] : [];

@@ -23,6 +23,11 @@ export interface SupersededGroup {
   readonly keptAt: number;
   /** On a client: its own writes for which the state is kept. Absent if none is known. */
   readonly writes?: readonly SetAsideWrite[];
+  /**
+   * True if it is no conflict, but what this device shows of an encrypted group while it lacks the newest key. The save state does
+   * not count it, and the node removes it when the key has arrived.
+   */
+  readonly awaitsKey?: true;
 }
 
 /** A superseded state with its content. */

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { createGroupStore } from "@coppice/storage";
 import { describe, expect, it, vi } from "vitest";
 import { defineTable, openTable, transact, unchecked } from "../collections/index.ts";
-import { type GroupId, type Node, createNode, gCounter, inspect, lwwMap, memoryStorage } from "../index.ts";
+import { type GroupId, type Node, createNode, gCounter, inspect, lwwMap, memoryStorage, saveState } from "../index.ts";
 import { levelStorage } from "../level/index.ts";
 import { cipher } from "./cipher.ts";
 import { type KeyRing, createKey, createKeyRing, reseal, sealStatus, sealed } from "./index.ts";
@@ -431,6 +431,17 @@ describe("a checkpoint under an unknown key", () => {
       ),
     );
 
+  it("leaves a copy that only force removes", async () => {
+    await using keeper = await Keeper.start();
+    const node = await keeper.member("a", keeper.disk("a"));
+    await (await node.open(ID, sealed(map, [K1]))).mutate((m) => m.set("a", "1"), SENT);
+    await reseal(await (await keeper.client("b")).open(ID, sealed(map, [K2, K1])), SENT);
+    await keeper.level([node]);
+    const [copy] = await node.superseded();
+    expect(await node.removeSuperseded(ID, 1, copy?.serial, { force: true })).toBe(true);
+    expect(await node.superseded()).toEqual([]);
+  });
+
   it.for(["open", "closed", "restarted", "restarted before its keys"])(
     "leaves a copy until the key arrives: %s",
     async (how) => {
@@ -453,7 +464,12 @@ describe("a checkpoint under an unknown key", () => {
       expect(await copies(node)).toEqual([other.value()]);
       expect(await keeper.node.superseded()).toEqual([]);
       const reason = expect.stringMatching(/add the newest key; set aside: a copy of what this device could decrypt/);
-      await until(() => inspect(node)).toMatchObject([{ setAside: 1, waitingFor: "key", reason }]);
+      await until(() => inspect(node)).toMatchObject([{ setAside: 0, waitingFor: "key", reason }]);
+      expect(saveState(node).getSnapshot().setAside).toBe(0);
+      for (const { id, epoch, serial, awaitsKey } of await node.superseded()) {
+        expect([awaitsKey, await node.removeSuperseded(id, epoch, serial)]).toEqual([true, false]);
+        expect(await node.removeSuperseded(id, epoch)).toBe(false);
+      }
       await node.open(ID, sealed(map, [K1]), { allowLocked: true });
       await node.close();
       node = await keeper.member("a", keeper.disk("a"));

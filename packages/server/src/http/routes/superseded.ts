@@ -31,6 +31,7 @@ const stateSchema = {
     events: { type: "integer" },
     bytes: { type: "integer" },
     keptAt: { type: "number", description: "Unix milliseconds" },
+    awaitsKey: { type: "boolean", description: "It is what the node shows of an encrypted group until it gets a key" },
     value: { description: "Of a single state, if the node has the code of its type" },
   },
 } as const;
