@@ -99,5 +99,6 @@ export { type Stepwise, stepwise } from "./stepwise/stepwise.ts";
 export { type KeyAges, keyAges } from "./types/key-ages.ts";
 export { addShrunkKeys, mayHaveParts } from "./types/shrunk-keys.ts";
 export { counterFields } from "./types/counter-fields.ts";
+export { refreshRow, refreshingRows, summarizeRows } from "./types/row-refresh.ts";
 export { keyCollector } from "./types/changed-keys.ts";
 export { ValuePaths } from "./types/value-paths.ts";

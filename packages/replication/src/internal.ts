@@ -1,13 +1,6 @@
 // What the other packages of this project need of a node beyond its public API. Any version may change it.
 import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
-import {
-  type GroupId,
-  decodeGroupKey,
-  domainOf,
-  encodeGroupId,
-  encodeGroupPrefix,
-  formatGroupId,
-} from "@coppice/storage";
+import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
 import { confirmedVector } from "./client/protocol/writes/confirmed-runs.ts";
 import { asProvisional } from "./client/rebase/provisional-engine.ts";
@@ -18,7 +11,8 @@ import { type ListDemand, knowBelowInTime, listDemand } from "./keys/timed-listi
 import { type BaseNode, roleOf } from "./node/base-node.ts";
 import type { MutateOptions } from "./replica/write.ts";
 import type { Role } from "./node/role.ts";
-import { policyOf } from "./node/settings.ts";
+import { hasLifetime } from "./node/settings.ts";
+import { type SecretName, writeSecret } from "./secrets.ts";
 import { isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
 import { knowBelow, selectBelow } from "./tabs/through-holder.ts";
@@ -118,6 +112,21 @@ class Internals {
     return new Replica<Value, Mutator, View>(type, host);
   }
 
+  /** `whenPinned` awaits `fn` once the groups of its id have arrived. Returns a function that ends that. */
+  onPinned(fn: (id: GroupId) => Promise<void>): () => void {
+    const { pinWatchers } = this.#role.driver;
+    pinWatchers.add(fn);
+    return () => void pinWatchers.delete(fn);
+  }
+
+  readSecret(name: SecretName): Promise<Uint8Array | undefined> {
+    return this.#open.driver.storage.readSecret(name);
+  }
+
+  writeSecret(name: SecretName, bytes: Uint8Array): Promise<void> {
+    return writeSecret(this.#open.driver.storage, name, bytes);
+  }
+
   /** Whether a server judges the node's writes. */
   get isClient(): boolean {
     return this.#role.driver.isClient;
@@ -125,7 +134,7 @@ class Internals {
 
   /** Whether the keys of a group have a lifetime on this node. */
   expires(id: GroupId): boolean {
-    return policyOf(this.#role.driver.options, domainOf(id), encodeGroupId(id)).expireAfterMs !== undefined;
+    return hasLifetime(this.#role.driver.options, id);
   }
 
   /** See {@link Role.isBehind}. */
@@ -242,6 +251,8 @@ export function stateOf(replica: Replica<unknown, unknown>): unknown {
 export { uniqueValues } from "./access/permissions/unique-values.ts";
 export type { Accounts } from "./serving/accounts/accounts.ts";
 export { ringSecrets } from "./keys/ring-list.ts";
+export { decodeJson, encodeJson } from "./bytes.ts";
+export { selectionOf } from "./core/directory/selections.ts";
 export { NODE_SECRETS } from "./secrets.ts";
 export { keepBodies, readAgain } from "./websocket/read-again.ts";
 export { checkServer, divert, loopbackHosts } from "./websocket/shared-server.ts";

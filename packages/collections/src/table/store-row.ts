@@ -9,6 +9,7 @@ import {
   fromJSON,
   isEqualValue,
   noteLoad,
+  refreshRow,
 } from "@coppice/crdt";
 import { internalsOf } from "@coppice/replication/internal";
 import { CollectionError } from "../error.ts";
@@ -57,7 +58,7 @@ export function storeRow(
     mutator.delete(key);
     differs = mutator.set(key, row as StoredRow);
   }
-  if (!differs && group.expires) mutator.rewrite?.(key);
+  if (!differs && group.expires) refreshRow(mutator, key);
   if (initial === undefined) return differs;
   const fields = mutator.at(key);
   for (const [field, value] of initial) fromJSON(typeOf(field), fields[field], value);

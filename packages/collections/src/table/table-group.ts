@@ -77,7 +77,7 @@ export class TableGroup {
     this.#replica = replica;
     this.#definition = table.definition;
     this.isJudged = hasUnconfirmed(replica) !== undefined;
-    this.expires = internalsOf(node).expires(this.id);
+    this.expires = replica.type.name === "rowmap" && internalsOf(node).expires(this.id);
     this.#isMade =
       this.isJudged ||
       this.expires ||

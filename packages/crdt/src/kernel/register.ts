@@ -170,8 +170,12 @@ export function writeRegister(cursor: Cursor, value: unknown): void {
   cursor.recorder?.wrote(cursor, before ?? []);
 }
 
-/** Writes a value into the register of `kind` under `key` of the map at `parent`: the path of every map write. */
-export function writeChildRegister(parent: Cursor, key: string, kind: number, value: unknown): void {
+/**
+ * Writes a value into the register of `kind` under `key` of the map at `parent`: the path of every map write.
+ *
+ * @param isShown false keeps the write from undo histories, and from the changed keys that subscribers get
+ */
+export function writeChildRegister(parent: Cursor, key: string, kind: number, value: unknown, isShown = true): void {
   parent.assertChild(key);
   const transaction = parent.begin();
   const { state } = parent;
@@ -193,6 +197,7 @@ export function writeChildRegister(parent: Cursor, key: string, kind: number, va
   }
   parent.open.endOperation(transaction.delta, map);
   noteChange(transaction, map as MapStore, key);
+  if (!isShown) return;
   parent.recorder?.wrote(parent.child(key, kind), before ?? []);
   if (transaction.touched === undefined) return;
   if (parent.parent === undefined) transaction.touched.add(key);

@@ -3,6 +3,7 @@ import type { Operations, Path } from "../kernel/delta-reader.ts";
 import type { AnyNestableType } from "../kernel/kernel-type.ts";
 import { KIND_LWW, KIND_MAP, KIND_MVREGISTER } from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
+import { isRefresh } from "../types/row-refresh.ts";
 import { rowOf } from "../types/row-version.ts";
 import { STAMP } from "../types/schema-stamp.ts";
 
@@ -13,6 +14,7 @@ export function findMisfit(
   index: number,
   version: number,
 ): string | undefined {
+  if (isRefresh(root, operations, index)) return undefined;
   const { keys, kinds } = operations.paths[index] as Path;
   const last = operations.kinds[index] as number;
   let type: AnyNestableType | undefined = root;

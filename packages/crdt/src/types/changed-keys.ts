@@ -5,6 +5,7 @@ import { DeltaReader, Operations } from "../kernel/delta-reader.ts";
 import { OP_CLEAR } from "../kernel/delta.ts";
 import type { KernelState } from "../kernel/state.ts";
 import type { AnyCrdtType, Stamp } from "../type.ts";
+import { isRefresh } from "./row-refresh.ts";
 import { STAMP } from "./schema-stamp.ts";
 
 export const MAPS: readonly string[] = ["lwwmap", "ormap", "rowmap"];
@@ -26,6 +27,7 @@ export function keyCollector(
     operations.clear();
     new DeltaReader(new Reader(delta), at, (state as KernelState).root).read(operations);
     for (let index = 0; index < operations.length; index++) {
+      if (isRefresh(type, operations, index)) continue;
       const above = operations.paths[index]?.keys[0];
       if (
         above === undefined &&

@@ -84,12 +84,6 @@ export interface RowMapMutator<Row, FieldMutator> extends RowMapView<Row> {
    */
   repeatDeletions?(): void;
   /**
-   * Writes a row again as it is. Its fields keep their times, so they win against no concurrent edit.
-   *
-   * @internal For the other packages of this project.
-   */
-  rewrite?(key: string): void;
-  /**
    * Records the writing schema version, and the lowest version that may write. Throws `UNSUPPORTED_VERSION` if a newer
    * version has closed the map to this one.
    */
@@ -241,17 +235,11 @@ class RowMapCursor<FieldMutator> implements RowMapMutator<StoredRow, FieldMutato
     return changes !== undefined;
   }
 
-  rewrite(key: string): void {
-    const register = registerOf(mapAt(this.#cursor)?.children.get(key));
-    const seen = register && storedVersion(register);
-    if (seen) writeChildRegister(this.#cursor, key, KIND_MVREGISTER, [seen.row, seen.base, ...seen.times]);
-  }
-
   at(key: string): FieldMutator {
     return this.#fields.bind(this.#cursor.child(key, KIND_MAP));
   }
 
-  /** For the functions in `loads`, which only programs with tables include. */
+  /** For refreshes and the functions in `loads`, which only programs with tables include. */
   get cursor(): Cursor {
     return this.#cursor;
   }

@@ -5,7 +5,7 @@ import { DeltaReader, Operations } from "../kernel/delta-reader.ts";
 import type { AnyNestableType } from "../kernel/kernel-type.ts";
 import { KIND_MAP, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import { KernelState } from "../kernel/state.ts";
-import { MapStore } from "../kernel/store.ts";
+import { MapStore, inChain } from "../kernel/store.ts";
 import type { AnyCrdtType, Stamp } from "../type.ts";
 
 /**
@@ -36,9 +36,12 @@ export function addShrunkKeys(delta: Uint8Array, at: Stamp, keys: Set<string>): 
  */
 export function mayHaveParts(type: AnyCrdtType, state: unknown): boolean {
   if (!(state instanceof KernelState)) return true;
-  const { childKind } = state.root as MapStore;
-  if (childKind < 0 || shapeOf(childKind) === SHAPE_MAP) return true;
+  const { childKind, children } = state.root as MapStore;
+  if (type.name !== "rowmap") return childKind < 0 || shapeOf(childKind) === SHAPE_MAP;
   // A row outlasts the content of its merged fields.
-  const fields = type.name === "rowmap" ? (type as { parts?: { child?: AnyNestableType } }).parts?.child : undefined;
-  return Object.keys(fields?.nesting.read(undefined) ?? {}).length > 0;
+  const fields = (type as { parts?: { child?: AnyNestableType } }).parts?.child;
+  if (Object.keys(fields?.nesting.read(undefined) ?? {}).length > 0) return true;
+  // The type of a server may lack the fields. Refreshes mix the kinds too, but are no parts.
+  for (const first of children.values()) if (inChain(first, KIND_MAP) !== undefined) return true;
+  return false;
 }

@@ -9,6 +9,7 @@ import type { KernelState } from "../kernel/state.ts";
 import type { MapStore } from "../kernel/store.ts";
 import type { AnyCrdtType, Stamp } from "../type.ts";
 import { readsItsNesting } from "./on-kernel.ts";
+import { isRefresh } from "./row-refresh.ts";
 
 /** Paths with common beginnings joined. `null` ends a path, and covers all longer ones. */
 type PathTree = Map<string, PathTree | null>;
@@ -21,11 +22,13 @@ type PathChange = { readonly path: readonly string[] } & ({ readonly value: unkn
  * @internal For the other packages of this project.
  */
 export class ValuePaths {
+  readonly #type: AnyCrdtType;
   readonly #state: KernelState;
   readonly #root: Part;
   readonly #touched: PathTree = new Map();
 
-  private constructor(state: KernelState, root: Part) {
+  private constructor(type: AnyCrdtType, state: KernelState, root: Part) {
+    this.#type = type;
     this.#state = state;
     this.#root = root;
   }
@@ -36,7 +39,7 @@ export class ValuePaths {
     if (nesting?.part === undefined || Reflect.get(type, "apply") !== applyDelta) return undefined;
     // A program may have copied a built-in type and given it another value.
     if (!readsItsNesting.has(Reflect.get(type, "value"))) return undefined;
-    return new ValuePaths(state as KernelState, { nesting, store: (state as KernelState).root });
+    return new ValuePaths(type, state as KernelState, { nesting, store: (state as KernelState).root });
   }
 
   /** Follows a path through maps. `rest` leads further into the plain value, and `isLarge` is true if that is a collection. */
@@ -54,6 +57,7 @@ export class ValuePaths {
     const operations = new Operations();
     new DeltaReader(new Reader(delta), at, this.#state.root).read(operations);
     for (let index = 0; index < operations.length; index++) {
+      if (isRefresh(this.#type, operations, index)) continue;
       const path = pathOf(operations, index);
       if (path.length === 0) return false;
       addPath(this.#touched, path);

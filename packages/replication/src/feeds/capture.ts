@@ -9,6 +9,7 @@ import { activate } from "../node/groups.ts";
 import type { Pending } from "./backlog.ts";
 import type { Ledger } from "./ledger.ts";
 import type { FeedRecord, Rest } from "./records.ts";
+import { hasSameRows } from "./row-summaries.ts";
 import type { FeedSource } from "./source.ts";
 import { ABSENT, epochOf, keysSince, versionOf } from "./versions.ts";
 
@@ -89,6 +90,7 @@ export function capture({ driver, source, sink }: FeedEnvironment, ledger: Ledge
   const delivered = ledger.delivered.get(key);
   const rest = pending.rest ?? delivered?.rest;
   const changed = engine && changedKeys(engine, version, rest, delivered?.version ?? ABSENT);
+  const isRefreshed = changed?.length === 0 && rest === undefined && doubts.length === 0;
   const isWhole = changed === undefined || doubts.length > 0 || (!sink.sweeps && lacksOnlySweep(rest));
   const named = new Set([...(changed ?? []), ...(rest?.keys ?? [])]);
   const refused = rest?.refused.filter((each) => !named.has(each)) ?? [];
@@ -111,7 +113,7 @@ export function capture({ driver, source, sink }: FeedEnvironment, ledger: Ledge
     bytes: bytesOf(rows, sink.bytesMax),
     due: isWhole && rows.keys.length === 0 ? { ...due, keys: [], refused: [] } : due,
     vector: engine?.vector.clone(),
-    isNews: doubts.length > 0 || version !== (delivered?.version ?? ABSENT),
+    isNews: doubts.length > 0 || (version !== (delivered?.version ?? ABSENT) && !isRefreshed),
     isUnfinished: rest !== undefined,
     isNew: delivered === undefined && doubts.length === 0 && ledger.staleBelow === undefined,
     isSealed: group?.typeName === "sealed",
@@ -130,7 +132,9 @@ function changedKeys(
   delivered: string,
 ): string[] | undefined {
   // This also lets an encrypted group continue, whose events name no keys.
-  return rest?.version === version ? [] : keysSince(engine, rest?.version ?? delivered);
+  if (rest?.version === version) return [];
+  const since = rest?.version ?? delivered;
+  return keysSince(engine, since) ?? (hasSameRows(engine, version, since) ? [] : undefined);
 }
 
 function lacksOnlySweep(rest: Rest | undefined): boolean {

@@ -9,7 +9,16 @@ import { type JointRetryEnvironment, retryJointly } from "./joint-retry.ts";
 import { Lanes } from "./lanes.ts";
 import type { Ledger } from "./ledger.ts";
 import { Pruner } from "./pruner.ts";
-import { DELIVERED, type FeedRecord, type Rest, type UserNote, doubtOf, foldNotes, removal } from "./records.ts";
+import {
+  DELIVERED,
+  type Delivered,
+  type FeedRecord,
+  type Rest,
+  type UserNote,
+  doubtOf,
+  foldNotes,
+  removal,
+} from "./records.ts";
 import { kindOf } from "./sink-failure.ts";
 import type { UserRecord } from "./source.ts";
 import { Transfer, stampOf } from "./transfer.ts";
@@ -165,7 +174,7 @@ export class Delivery {
     } finally {
       if (!holds()) await this.#doubt([key]);
     }
-    if (outcome === "complete") return await this.#complete(new Map([[pending, captured]]), 1);
+    if (outcome === "complete") return await this.#complete(new Map([[pending, captured]]), new Set([pending]));
     if (outcome !== "interrupted") await this.#notes.acknowledge([], [key]);
     if (transfer.refusal !== undefined) {
       pending.isSilent = kindOf(transfer.refusal.cause) === "silent";
@@ -210,7 +219,7 @@ export class Delivery {
         !holds() || (overtaken.has(key) && !(isAnswered && versionOf(driver.core.groups.get(key)) === change.version));
       await this.#doubt(sent.filter(([, captured]) => isSpoilt(captured)).map(([{ key }]) => key));
     }
-    await this.#complete(read, sent.length);
+    await this.#complete(read, new Set(sent.map(([pending]) => pending)));
   }
 
   async #call(sent: readonly (readonly [Pending, Captured])[], users: Users): Promise<void> {
@@ -226,12 +235,17 @@ export class Delivery {
     await caller.deliver({ groups, changes, origin, isRepeatable: true, isSuspect: false, isEmpty: false });
   }
 
-  async #complete(read: ReadonlyMap<Pending, Captured>, changes: number): Promise<void> {
+  async #complete(read: ReadonlyMap<Pending, Captured>, called: ReadonlySet<Pending>): Promise<void> {
     const { name: feed, ledger } = this.#environment;
     const records: FeedRecord[] = [];
-    for (const { key, head, isNews, change, doubts } of read.values()) {
-      const body = change.version === ABSENT ? undefined : { version: change.version, head };
-      if (isNews || body?.head !== ledger.delivered.get(key)?.head)
+    for (const [pending, { key, head, isNews, change, doubts }] of read) {
+      const former = ledger.delivered.get(key);
+      const sent = called.has(pending) ? change.version : (former?.sent ?? former?.version);
+      const body: Delivered | undefined =
+        change.version === ABSENT
+          ? undefined
+          : { version: change.version, head, ...(sent !== change.version && { sent }) };
+      if (isNews || body?.head !== former?.head || body?.version !== former?.version)
         records.push({ feed, kind: DELIVERED, key, tag: "", body });
       for (const record of doubts) records.push(removal(record));
     }
@@ -239,7 +253,7 @@ export class Delivery {
       records,
       Array.from(read.keys(), ({ key }) => key),
     );
-    if (changes > 0) this.#environment.succeeded(changes);
+    if (called.size > 0) this.#environment.succeeded(called.size);
     for (const pending of read.keys()) this.backlog.done(pending);
   }
 

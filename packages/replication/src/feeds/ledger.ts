@@ -156,9 +156,10 @@ export class Ledger {
     const content = (version = ABSENT): string => (/^\d+$/.test(version) ? ABSENT : version);
     const keys = new Set([...this.delivered.keys(), ...other.keys()]);
     return [...keys].filter((key) => {
-      const [own, theirs] = [content(this.delivered.get(key)?.version), other.get(key)];
+      const delivered = this.delivered.get(key);
+      const [own, theirs] = [content(delivered?.sent ?? delivered?.version), other.get(key)];
       // All unfinished deliveries have the empty version. Only the position shows that the sink has kept its part.
-      if (own === "" && (theirs?.position ?? 0) < (this.delivered.get(key)?.rest?.position || Infinity)) return true;
+      if (own === "" && (theirs?.position ?? 0) < (delivered?.rest?.position || Infinity)) return true;
       // A restored sink may have the right content at a position that a due or late prune removes.
       return own !== content(theirs?.version) || (own !== ABSENT && (theirs?.position ?? 0) < staleBelow);
     });

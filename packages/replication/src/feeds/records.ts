@@ -34,6 +34,8 @@ export interface FeedRecord<Body = unknown> {
 
 export interface Delivered {
   readonly version: string;
+  /** The version that the sink was told, if only refreshes of rows have followed it. */
+  readonly sent?: string | undefined;
   /** In a fleet, that version includes the journal up to here. */
   readonly head: number;
   /** While a delivery is unfinished, `version` is empty. A reader that has no `rest` then sends the group whole. */

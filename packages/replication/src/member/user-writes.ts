@@ -1,5 +1,5 @@
 // The writes that a gateway makes for users: over HTTP, and from editors.
-import { type AnyCrdtType, type Transaction, ValuePaths } from "@coppice/crdt";
+import { type AnyCrdtType, type Transaction, ValuePaths, refreshingRows } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
 import type { Accounts, DocumentBytes } from "../serving/accounts/accounts.ts";
@@ -12,6 +12,7 @@ import { ReplicationError } from "../error.ts";
 import type { HeapAdmission } from "../heap/heap-admission.ts";
 import type { Driver } from "../node/driver.ts";
 import { known } from "../node/groups.ts";
+import { hasLifetime } from "../node/settings.ts";
 import { Replica } from "../replica/replica.ts";
 import { reportWhenStored } from "./node-guard.ts";
 
@@ -80,18 +81,22 @@ export class UserWrites {
   /**
    * Judges the operations `fn`, and then calls `write`, which must pass its argument to `replica.mutate` at once. `fn` may be
    * run and rolled back before that.
+   *
+   * @param refreshes whether the write of an equal row refreshes it
    */
   operate<Results, Result>(
     user: User | undefined,
     replica: AnyReplica,
     fn: (mutator: unknown) => Results,
     write: (prepared: (mutator: unknown) => Results) => Result,
+    refreshes: boolean = this.#hasExpiringRows(replica),
   ): Result {
-    if (user === undefined) return write(fn);
+    if (user === undefined) return write(refreshes ? (mutator) => fn(refreshingRows(mutator)) : fn);
     const { guard } = this;
     const group = known(this.#driver, replica.id);
     guard.showAccepted(group.key, group);
-    const prepared = (mutator: unknown): Results => fn(guard.prepare(group.key, mutator));
+    const prepared = (mutator: unknown): Results =>
+      fn(guard.prepare(group.key, refreshes ? refreshingRows(mutator) : mutator));
     const engine = this.#engineFor(user, replica);
     const { userGroupBytesMax, clientMessageBytesMax } = this.#driver.options.limits;
     // The mutators of a document change it for good, so its size is judged without the write.
@@ -102,6 +107,8 @@ export class UserWrites {
       this.accounts?.isTight(user, engine.key, REQUEST_BYTES) === true;
     const event = needsHearing ? rehearse(engine, replica.type, prepared) : undefined;
     const objection = event && retried(() => guard.hear(user, engine, true, true).judge(event));
+    // A user who may not change a row does not prolong it either, but may still repeat its write.
+    if (objection !== undefined && refreshes) return this.operate(user, replica, fn, write, false);
     this.#raise(user, replica.id, objection);
     // Within the write, which may still fail before it begins.
     const charged = (mutator: unknown): Results => {
@@ -113,6 +120,10 @@ export class UserWrites {
       return results;
     };
     return guard.record(user, group, () => write(charged));
+  }
+
+  #hasExpiringRows({ id, type }: AnyReplica): boolean {
+    return type.name === "rowmap" && hasLifetime(this.#driver.options, id);
   }
 
   /**

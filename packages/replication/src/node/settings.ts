@@ -1,6 +1,6 @@
 // The options of a running node, checked and with their defaults.
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupId, groupKeyPrefixes } from "@coppice/storage";
+import { type GroupId, domainOf, encodeGroupId, groupKeyPrefixes } from "@coppice/storage";
 import type { Access, CredentialSource } from "../access/access-options.ts";
 import type { Durability, Publish } from "../core/lifecycle/commit-pipeline.ts";
 import type { Limits } from "../core/limits.ts";
@@ -87,6 +87,11 @@ export function policyOf(options: Policies, domain: string, key: string): Resolv
     }
   }
   return options.policies.get(domain) ?? options.policy;
+}
+
+/** Whether the keys of a group expire. */
+export function hasLifetime(options: Policies, id: GroupId): boolean {
+  return policyOf(options, domainOf(id), encodeGroupId(id)).expireAfterMs !== undefined;
 }
 
 /** The members of a domain. */

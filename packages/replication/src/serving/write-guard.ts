@@ -293,7 +293,9 @@ export class WriteGuard {
       // A table keeps its schema version under this key, which is no row.
       if (engine.typeName === "rowmap") keys.delete("$schema");
       const event = actor === undefined ? engine.issued : { actor, seq: engine.vector.get(actor) };
-      if (engine.version !== version)
+      // A request that names no row has at most refreshed some.
+      const isRefresh = actor === undefined && engine.typeName === "rowmap" && keys.size === 0;
+      if (engine.version !== version && !isRefresh)
         wrote(group, { user, group: group.id, keys: [...keys], isDeletion: false }, event);
     }
   }
