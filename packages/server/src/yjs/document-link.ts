@@ -1,11 +1,19 @@
 // Keeps one document of an application and one group in step, from a provider's `connect` to its `disconnect`.
 import { type AnyCrdtType, tooOld } from "@coppice/crdt";
 import { type BaseNode, ReplicationError } from "@coppice/replication";
-import { internalsOf, isAllUnconfirmed, lastUserOf, markBlind, subdocumentId } from "@coppice/replication/internal";
+import {
+  internalsOf,
+  isAllUnconfirmed,
+  lastUserOf,
+  markBlind,
+  selectionOf,
+  subdocumentId,
+} from "@coppice/replication/internal";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { backoffMs, onAbort, pause } from "@coppice/storage/basics";
 import * as Y from "yjs";
 import type { YjsReplica } from "./awareness.ts";
+import { emptySubdocumentsOf } from "./empty-subdocuments.ts";
 import { Mirror, type MirrorEnvironment } from "./mirror.ts";
 import { noteFirstContent } from "./moved-subdocuments.ts";
 import { createSubdocuments, hasCreation, isCreatedHere, isSuccessor, originOf, recordOrigin } from "./subdocuments.ts";
@@ -253,6 +261,7 @@ export class DocumentLink {
       this.id = subdocumentId(id, doc.guid, origin);
     }
     const replica = await this.#whenPermitted();
+    if (this.isMissing && !this.#isOwn && this.#isRunning) await this.#recallEmptiness(replica);
     this.#opened = replica;
     if (!this.#isRunning) return this.#storeLast(replica);
     this.#assumedEpoch = replica.status.epoch;
@@ -261,12 +270,43 @@ export class DocumentLink {
     replica.subscribe(review);
     replica.onDelete(review);
     replica.onAccess(review);
-    this.#stops.push(node.onLogin(compare));
+    this.#stops.push(
+      node.onLogin(compare),
+      internalsOf(node).onPinned((pin) => this.#pinned(pin)),
+    );
     if (node.login === undefined && this.isMissing) this.#stops.push(node.onPeer(() => this.isMissing && compare()));
     // A subdocument that was inserted here has nothing to download, unless it was moved by its guid.
     this.#hasWaited ||= this.#environment.isNew && !isSuccessor(doc);
     if (node.login !== undefined) this.#limitWait(replica);
     compare();
+  }
+
+  /** Own edits that no peer has confirmed may have followed the emptiness. */
+  async #recallEmptiness(replica: YjsReplica): Promise<void> {
+    const { node, past } = this.#environment;
+    if (!isEmpty(documentOf(replica)) && !isAllUnconfirmed(replica)) return;
+    const known = emptySubdocumentsOf(node);
+    await known?.read();
+    past.hasContent ||= known?.has(this.id) === true;
+  }
+
+  /** Whether this is a subdocument that was inserted here, and not moved by its guid. */
+  get #isOwn(): boolean {
+    return isCreatedHere(this.#environment.doc) && !isSuccessor(this.#environment.doc);
+  }
+
+  /** The subdocuments of this document that have no group on this node, and are not known to be empty. */
+  #absentSubdocuments(): GroupId[] {
+    const { node, id, doc, root = this } = this.#environment;
+    const [{ origin }, known] = [root, doc.subdocs.size > 0 ? emptySubdocumentsOf(node) : undefined];
+    return known === undefined || origin === undefined ? [] : known.absent(id, origin, doc.subdocs);
+  }
+
+  /** A complete pin of the root has every subdocument that is not empty. Without a transport, every pin counts as complete. */
+  async #pinned(pin: GroupId): Promise<void> {
+    const { node, id } = this.#environment;
+    const absent = selectionOf(id).startsWith(selectionOf(pin)) ? this.#absentSubdocuments() : [];
+    if (absent.length > 0 && node.peers().length > 0) await emptySubdocumentsOf(node)?.add(absent);
   }
 
   /** A download may take any time, but the access level precedes it. */
@@ -364,6 +404,9 @@ export class DocumentLink {
       this.isSynced = isAnswered === true;
       this.#review();
     }
+    // The pin may have been complete before this document was opened. Without a pin, the call rejects.
+    if (this.isSynced && !signal.aborted && this.#absentSubdocuments().length > 0)
+      await node.whenPinned(this.#environment.id, { signal }).catch(() => {});
   }
 
   /** Acts on the current state of the replica. */
@@ -440,16 +483,17 @@ export class DocumentLink {
   }
 
   #modeOf(replica: YjsReplica, { live, required }: Mirror): ProviderMode {
-    const { doc, past, version, initialContent, create } = this.#environment;
+    const { node, doc, past, version, initialContent, create } = this.#environment;
+    const isAnswered = this.isSynced || replica.status.isCompared;
+    if (this.isMissing && !this.#isOwn && isAnswered && isEmpty(live)) void emptySubdocumentsOf(node)?.add([this.id]);
     past.hasContent ||=
       this.#environment.root === undefined ||
-      this.isSynced ||
-      replica.status.isCompared ||
-      (isCreatedHere(doc) && !isSuccessor(doc)) ||
+      isAnswered ||
+      this.#isOwn ||
       // An earlier run may have stored edits of a subdocument that it has never downloaded.
       (past.hasPushed !== true && !isEmpty(live) && (hasCreation(live, doc) || !isAllUnconfirmed(replica)));
     if (required > version) return "outdated";
-    this.#isKnown ||= this.isSynced || !isEmpty(live) || replica.status.isCompared;
+    this.#isKnown ||= isAnswered || !isEmpty(live);
     if (create === false && !this.#isKnown) return this.#hasWaited ? "unavailable" : "loading";
     if (replica.access === "read") return "read";
     const mayBeNew = create === undefined && initialContent !== undefined && isEmpty(live) && isEmpty(doc);
