@@ -1,5 +1,5 @@
 // Marks the groups that change, and sweeps each when one of its marks is a lifetime old.
-import { type KeyAges, keyAges } from "@coppice/crdt";
+import { type KeyAges, keyAges, mayHaveParts } from "@coppice/crdt";
 import { decodeGroupKey, domainOf, formatGroupId } from "@coppice/storage";
 import { backoffMs, nextTurn } from "@coppice/storage/basics";
 import type { GroupView } from "../core/directory/group.ts";
@@ -89,7 +89,7 @@ export class Expirer {
   #removalsOf(group: Pick<GroupView, "key" | "epoch" | "typeName" | "vector">): Removals | undefined {
     const marks = this.#marks.get(group.key);
     if (marks?.epoch !== group.epoch || group.typeName === "lwwmap" || marks.describes(group)) return undefined;
-    const removals = this.#removals.get(marks) ?? new Removals(marks.versionAt(Infinity));
+    const removals = this.#removals.get(marks) ?? new Removals(marks.versionAt(Infinity), marks.hasParts ?? true);
     this.#removals.set(marks, removals);
     return removals;
   }
@@ -144,6 +144,8 @@ export class Expirer {
     const ages = removals && group.engine && keyAges(group.engine.type, group.engine.state, marks.versionAt(Infinity));
     const shrunk = new Set([...(removals?.keys ?? [])].filter((each) => ages?.isOld(each) !== false));
     this.#removals.delete(marks);
+    if (group.engine !== undefined)
+      marks.hasParts ||= Boolean(removals?.keys.size) || mayHaveParts(group.engine.type, group.engine.state);
     if (!marks.add(group.vector, at, stepMs, shrunk)) return;
     this.#site.save(key, marks);
     if (former === undefined) this.#schedule(key, marks);

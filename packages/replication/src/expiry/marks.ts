@@ -13,6 +13,8 @@ interface Mark {
   readonly isPostponed?: true;
 }
 
+type Stored = [format: number, clockId: string, epoch: number, total: number, marks: Mark[], hasParts?: boolean | null];
+
 /**
  * A *mark* pairs a time of this node with the version vector that a group had then. A key is older than a mark if that vector has all
  * writes of its value, and no later mark names it. So ages do not depend on the clocks of writers, and counters, which store no times,
@@ -20,6 +22,8 @@ interface Mark {
  */
 export class Marks {
   readonly epoch: number;
+  /** Whether any value has had parts, which the state stops showing once they are removed. Undefined until the state was seen. */
+  hasParts: boolean | undefined;
   /** The number of events at the latest mark. */
   #total: number;
   /** The oldest first. */
@@ -34,15 +38,16 @@ export class Marks {
   /** Undefined if the bytes are of another format, or their times of another clock. The keys then begin a new lifetime. */
   static decode(bytes: Uint8Array, clockId: string): Marks | undefined {
     try {
-      const [format, id, epoch, total, marks] = decodeJson(bytes) as [number, string, number, number, Mark[]];
-      return format === FORMAT && id === clockId ? new Marks(epoch, total, marks) : undefined;
+      const [format, id, epoch, total, marks, hasParts] = decodeJson(bytes) as Stored;
+      if (format !== FORMAT || id !== clockId) return undefined;
+      return Object.assign(new Marks(epoch, total, marks), { hasParts: hasParts ?? undefined });
     } catch {
       return undefined;
     }
   }
 
   encode(clockId: string): Uint8Array {
-    return encodeJson([FORMAT, clockId, this.epoch, this.#total, this.#marks]);
+    return encodeJson([FORMAT, clockId, this.epoch, this.#total, this.#marks, this.hasParts]);
   }
 
   get oldestAt(): number | undefined {

@@ -11,11 +11,14 @@ export class Removals {
   readonly keys: Set<string> = new Set();
   /** Some events have come only as part of a state, so any key may have been refreshed. */
   isIncomplete = false;
+  readonly #hadParts: boolean;
   #read: VersionVector;
   #readBytes = 0;
 
-  constructor(marked: VersionVector) {
+  /** @param hadParts false if no value had parts up to that mark */
+  constructor(marked: VersionVector, hadParts: boolean) {
     this.#read = marked;
+    this.#hadParts = hadParts;
   }
 
   hasRead(vector: VersionVector): boolean {
@@ -30,7 +33,7 @@ export class Removals {
   read(engine: GroupEngine): void {
     if (this.hasRead(engine.vector)) return;
     const runs = engine.runsSince(this.#read);
-    if (runs === undefined) this.isIncomplete ||= mayHaveParts(engine.type, engine.state);
+    if (runs === undefined) this.isIncomplete ||= this.#hadParts || mayHaveParts(engine.type, engine.state);
     for (const run of runs ?? engine.recent.filter(({ actor, seq }) => !this.#read.covers(actor, seq))) {
       for (const event of eventsOf(run)) {
         const { actor, seq, delta } = event;
