@@ -32,6 +32,8 @@ export interface PlantedBug {
   readonly isOfMembership?: boolean;
   /** Whether the worlds of paired devices are to notice it. */
   readonly isOfDevices?: boolean;
+  /** Whether the membership worlds with feeds and expiry are to notice it. */
+  readonly isOfFeeds?: boolean;
   /** The test that must notice it, in place of a simulation. */
   readonly test?: NamedTest;
 }

@@ -1,4 +1,4 @@
-// Faults in joining, leaving and the deletions of devices, which the worlds of whole members must notice.
+// Faults in joining, leaving, feeds, expiry and the deletions of devices, which the worlds of whole members must notice.
 import type { PlantedBug } from "./bugs.ts";
 
 const bug = (name: string, oracle: string, file: string, find: string, replace: string): PlantedBug => ({
@@ -11,8 +11,25 @@ const bug = (name: string, oracle: string, file: string, find: string, replace: 
 });
 
 const ofDevices = (...about: Parameters<typeof bug>): PlantedBug => ({ ...bug(...about), isOfDevices: true });
+const ofFeeds = (...about: Parameters<typeof bug>): PlantedBug => ({ ...bug(...about), isOfFeeds: true });
 
 export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
+  ofFeeds("a feed reads no stored group at its start", "feed", "feeds/consumer", "if (!isSame)", "if (false)"),
+  ofFeeds(
+    "a feed delivers what is not synced",
+    "stable feed",
+    "feeds/delivery",
+    "await this.#environment.source.sync();",
+    "",
+  ),
+  ofFeeds(
+    "a user's write leaves before its note is synced",
+    "feed's users",
+    "feeds/authors",
+    '=== "snapshot" || this.#hasMembers()',
+    '=== "snapshot"',
+  ),
+  ofFeeds("the removal of a part refreshes no key", "early expiry", "expiry/expirer", "&& !refreshed.has(key)", ""),
   ofDevices(
     "a deletion erases confirmed work that it never saw",
     "unseen work",

@@ -52,6 +52,7 @@ function worldsOf(bug: PlantedBug): Promise<RunSeed> {
   if (bug.isOfSealed === true) return sealedWorlds();
   if (bug.isOfFleet === true) return fleetWorlds();
   if (bug.isOfDevices === true) return deviceWorlds();
+  if (bug.isOfFeeds === true) return feedWorlds();
   return bug.isOfMembership === true ? membershipWorlds() : memberWorlds(bug);
 }
 
@@ -73,6 +74,11 @@ async function fleetWorlds(): Promise<RunSeed> {
 async function membershipWorlds(): Promise<RunSeed> {
   const { runMembershipWorld } = await import("../simulation/membership/world.ts");
   return async (seed) => (await runMembershipWorld(seed)).violation;
+}
+
+async function feedWorlds(): Promise<RunSeed> {
+  const { runFeedWorld } = await import("../simulation/membership/feeds.ts");
+  return async (seed) => (await runFeedWorld(seed)).violation;
 }
 
 async function deviceWorlds(): Promise<RunSeed> {

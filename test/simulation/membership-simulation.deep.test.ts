@@ -27,3 +27,9 @@ test("the deletions of paired devices spare exactly the work that they have not 
   expect(report).toContain("60 of 60 seeds, 0 violations");
   expect(report).toMatch(/, copy [1-9]/);
 });
+
+test("every change reaches its feed, and no key expires early", () => {
+  const report = simulate("--feeds", "--from", String(firstSeed()), "--seeds", "30");
+  expect(report).toContain("30 of 30 seeds, 0 violations");
+  for (const what of ["expired", "refresh", "sink outage"]) expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
+});

@@ -1,4 +1,7 @@
 // Runs whole nodes deterministically, by replacing the clocks, timers and randomness of the process.
+import { syncBuiltinESMExports } from "node:module";
+import timers from "node:timers/promises";
+import { abortable } from "@coppice/storage/basics";
 import { Random } from "../random.ts";
 import { Timeline } from "../timeline.ts";
 
@@ -76,6 +79,7 @@ function install(timeline: Timeline, random: Random): () => void {
     [globalThis, "clearTimeout", clearing(clearTimeout)],
     [globalThis, "clearInterval", clearing(clearInterval)],
     [globalThis, "clearImmediate", clearing(clearImmediate)],
+    [timers, "setTimeout", pause],
     [Date, "now", () => START_MS + Math.floor(timeline.now)],
     [performance, "now", () => timeline.now],
     [Math, "random", random.float],
@@ -87,5 +91,13 @@ function install(timeline: Timeline, random: Random): () => void {
     return () =>
       former === undefined ? Reflect.deleteProperty(object, name) : Object.defineProperty(object, name, former);
   });
-  return () => undo.forEach((step) => void step());
+  syncBuiltinESMExports();
+  return () => {
+    for (const step of undo) step();
+    syncBuiltinESMExports();
+  };
+}
+
+function pause(delayMs: number, _value: unknown, { signal }: { readonly signal?: AbortSignal } = {}): Promise<void> {
+  return abortable(sleep(delayMs), signal);
 }

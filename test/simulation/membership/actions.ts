@@ -11,7 +11,11 @@ import type { MembershipWorld } from "./world.ts";
 export const GROUPS: readonly GroupId[] = [0, 1, 2, 3, 4].map((index) => [index % 2 === 0 ? "even" : "odd", index]);
 const WAIT_MS = 1500;
 
-type Action = (world: MembershipWorld, site: Site, node: Node) => Promise<unknown>;
+export type Action = readonly [
+  weight: number,
+  name: string,
+  run: (world: MembershipWorld, site: Site, node: Node) => Promise<unknown>,
+];
 
 export async function write(world: MembershipWorld, site: Site, node: Node, id?: GroupId): Promise<void> {
   // With as many groups as the cluster, a new member would pass for its founder.
@@ -122,8 +126,7 @@ async function fillDisk(world: MembershipWorld, site: Site): Promise<void> {
   faults.fail = undefined;
 }
 
-/** With the weight of each. */
-export const ACTIONS: readonly (readonly [weight: number, name: string, run: Action])[] = [
+export const ACTIONS: readonly Action[] = [
   [5, "write", write],
   [4, "join", (world, site) => world.join(site)],
   [4, "restart", restart],

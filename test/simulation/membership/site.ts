@@ -1,6 +1,6 @@
 // A machine of a membership world: its disk, and the whole node that runs on it.
 import { type Actor, VersionVector, gCounter, lwwMap } from "@coppice/crdt";
-import { type MemoryNetwork, type Node, type Transport, createNode } from "@coppice/replication";
+import { type MemoryNetwork, type Node, type NodeOptions, type Transport, createNode } from "@coppice/replication";
 import { type GroupId, type GroupStorage, createGroupStore, decodeGroupKey } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { sleep } from "../fleet/virtual-time.ts";
@@ -15,6 +15,8 @@ export interface SiteEnvironment {
   readonly random: Random;
   /** Without it, the sites are servers. */
   readonly approach?: "pairs";
+  /** Further options for each start. */
+  optionsOf?(site: Site): NodeOptions;
   linked(site: Site, peer: string): void;
 }
 
@@ -79,6 +81,7 @@ export class Site {
       heartbeatMs: 500,
       syncIntervalMs: 2000,
       onNotice() {},
+      ...this.#environment.optionsOf?.(this),
     });
     this.node = node;
     node.onPeer((event, peer) => event === "join" && this.#environment.linked(this, peer));

@@ -1,16 +1,23 @@
 // A membership world: whole nodes join, drain, leave and are removed, under faults and then in calm.
-import { type MemoryNetwork, type Node, ReplicationError, createMemoryNetwork } from "@coppice/replication";
-import { StorageError } from "@coppice/storage";
+import {
+  type MemoryNetwork,
+  type Node,
+  type NodeOptions,
+  ReplicationError,
+  createMemoryNetwork,
+} from "@coppice/replication";
+import { type GroupId, StorageError } from "@coppice/storage";
 import { inVirtualTime, sleep } from "../fleet/virtual-time.ts";
 import type { Outcome } from "../fleet/world.ts";
 import { Random } from "../random.ts";
-import { ACTIONS, GROUPS, write } from "./actions.ts";
+import { type Action, ACTIONS, GROUPS, write } from "./actions.ts";
 import { MembershipOracles } from "./oracles.ts";
 import { Site, type SiteEnvironment, addAll } from "./site.ts";
 
 const SITES_MAX = 4;
-const STEPS = 12;
-const CALM_MS = 30_000;
+
+/** The oracle that the world violates if it stays so, and why. */
+export type Unrest = readonly [oracle: string, message: string];
 
 /** Replaces the timers of the process while it runs; see `inVirtualTime`. */
 export function runMembershipWorld(seed: number, trace?: (line: string) => void): Promise<Outcome> {
@@ -24,6 +31,10 @@ export class MembershipWorld implements SiteEnvironment {
   readonly sites: Site[] = [];
   readonly banned: Set<string> = new Set();
   removals = 0;
+  protected readonly steps: number = 12;
+  protected readonly calmMs: number = 30_000;
+  protected readonly groups: readonly GroupId[] = GROUPS;
+  protected readonly actions: readonly Action[] = ACTIONS;
   readonly #counts = new Map<string, number>();
   readonly #trace: ((line: string) => void) | undefined;
 
@@ -32,6 +43,10 @@ export class MembershipWorld implements SiteEnvironment {
     this.#trace = trace;
     const faults = { delayMs: [1, random.pick([3, 30, 80])], bytesPerSecond: random.pick([8000, Infinity]) } as const;
     this.network = createMemoryNetwork({ seed, redialMs: [100, 800], halfOpenMs: 1000, faults });
+  }
+
+  optionsOf(_site: Site): NodeOptions {
+    return {};
   }
 
   count(what: string, details: string): void {
@@ -115,7 +130,7 @@ export class MembershipWorld implements SiteEnvironment {
     if (node.phase === "member") this.oracles.copied(site);
     let linked: string[] = [];
     const stop = node.onPeer((_event, peer) => (linked = linked.filter((other) => other !== peer)));
-    await node.caughtUp({ timeoutMs: 2 * CALM_MS, onProgress: () => (linked = node.peers().map(({ id }) => id)) });
+    await node.caughtUp({ timeoutMs: 2 * this.calmMs, onProgress: () => (linked = node.peers().map(({ id }) => id)) });
     stop();
     if (site.node !== node) return;
     this.count("caught up", site.name);
@@ -142,9 +157,9 @@ export class MembershipWorld implements SiteEnvironment {
   async live(): Promise<Outcome> {
     const { random } = this;
     await this.#found();
-    const actions = ACTIONS.flatMap((action) => Array.from({ length: action[0] }, () => action));
+    const actions = this.actions.flatMap((action) => Array.from({ length: action[0] }, () => action));
     const pauseMs = random.pick([60, 200, 400]);
-    for (let step = 0; step < STEPS; step++) {
+    for (let step = 0; step < this.steps; step++) {
       await sleep(random.between(1, pauseMs));
       const [[, name, run], site] = [random.pick(actions), random.pick(this.sites)];
       if (site.node === undefined) continue;
@@ -155,22 +170,31 @@ export class MembershipWorld implements SiteEnvironment {
     return { violation: this.oracles.violation, counts: this.#counts };
   }
 
-  /** All that stay must become members, with equal contents. The operator links those whose neighbours have gone. */
+  /** The operator links the members whose neighbours have gone. */
   async #calm(): Promise<void> {
-    for (const end = performance.now() + CALM_MS; this.oracles.violation === undefined; await sleep(200)) {
-      const staying = this.staying();
-      const hub = staying.find(({ isOfCluster }) => isOfCluster);
-      for (const site of staying) if (hub !== undefined && !site.dials.has(hub.name)) void site.dial(hub.name);
-      const waiting = staying.find(
-        ({ node }) => node?.phase !== "member" && (staying.length > 1 || node?.phase !== "new"),
-      );
-      const contents = staying.map(({ node }) => GROUPS.map((id) => node?.group(id)?.events ?? 0).join());
-      const lost = hub?.lacks(this.oracles.bequeathed);
-      if (waiting === undefined && new Set(contents).size <= 1 && lost === undefined) return;
-      if (performance.now() < end) continue;
-      if (waiting !== undefined) this.oracles.violate("joined", `${waiting.name} is ${waiting.node?.phase ?? "down"}`);
-      else if (lost !== undefined) this.oracles.violate("handover", `the members that stay lack ${lost}`);
-      else this.oracles.violate("converged", contents.join(" and "));
+    for (const end = performance.now() + this.calmMs; this.oracles.violation === undefined; await sleep(200)) {
+      const hub = this.#hub();
+      for (const site of this.staying()) if (hub !== undefined && !site.dials.has(hub.name)) void site.dial(hub.name);
+      const unrest = await this.unrest();
+      if (unrest === undefined) return;
+      if (performance.now() >= end) this.oracles.violate(...unrest);
     }
+  }
+
+  #hub(): Site | undefined {
+    return this.staying().find(({ isOfCluster }) => isOfCluster);
+  }
+
+  /** All that stay must become members, with equal contents. */
+  protected async unrest(): Promise<Unrest | undefined> {
+    const staying = this.staying();
+    const waiting = staying.find(
+      ({ node }) => node?.phase !== "member" && (staying.length > 1 || node?.phase !== "new"),
+    );
+    if (waiting !== undefined) return ["joined", `${waiting.name} is ${waiting.node?.phase ?? "down"}`];
+    const lost = this.#hub()?.lacks(this.oracles.bequeathed);
+    if (lost !== undefined) return ["handover", `the members that stay lack ${lost}`];
+    const contents = staying.map(({ node }) => this.groups.map((id) => node?.group(id)?.events ?? 0).join());
+    return new Set(contents).size <= 1 ? undefined : ["converged", contents.join(" and ")];
   }
 }
