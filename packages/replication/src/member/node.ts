@@ -60,7 +60,7 @@ export class Node extends BaseNode {
     services.set(this, own);
   }
 
-  /** The member's phase (*preview*). Undefined on a client, a tab and a server of a fleet. */
+  /** The member's phase. Undefined on a client, a tab and a server of a fleet. */
   get phase(): MemberPhase | undefined {
     return this.#services.stored && this.#services.members.membership.phase;
   }
@@ -88,7 +88,7 @@ export class Node extends BaseNode {
   }
 
   /**
-   * Resolves once this member has what its connected peers had when they connected (*preview*). It needs a complete first copy,
+   * Resolves once this member has what its connected peers had when they connected. It needs a complete first copy,
    * and a peer that has completed its own. A member that neither knows nor dials another resolves two seconds after its start.
    *
    * Rejects with `TIMEOUT`, `NOT_ADMITTED` after a removal, `STORAGE_FAILED`, `CLOSED`, the signal's reason, or `INVALID_OPTIONS`
@@ -150,7 +150,7 @@ export class Node extends BaseNode {
   }
 
   /**
-   * Waits until the connected members have confirmed every group and deletion that this node holds (*preview*). Like
+   * Waits until the connected members have confirmed every group and deletion that this node holds. Like
    * `Replica.synced`, it waits for a connection that is being made. Resolves to false if no member is connected, or if none of
    * them replicates one of its domains. With shared tabs, it works in every tab of a member.
    *
@@ -163,7 +163,7 @@ export class Node extends BaseNode {
   }
 
   /**
-   * Leaves the cluster (*preview*). It waits until the connected members have confirmed everything that this node holds, retires
+   * Leaves the cluster. It waits until the connected members have confirmed everything that this node holds, retires
    * the node on all members, and closes it. Members that are down learn it from the others. Towards the end, writes throw
    * `CLOSED`. The node becomes a member again if it is started and connects.
    *

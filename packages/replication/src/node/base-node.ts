@@ -211,7 +211,7 @@ export class BaseNode implements AsyncDisposable {
   }
 
   /**
-   * Resolves once this node has stored what its peers have of a pinned id, as far as the user may read it (*preview*). While
+   * Resolves once this node has stored what its peers have of a pinned id, as far as the user may read it. While
    * it is offline, it waits for a connection. Rejects with `INVALID_OPTIONS` if the id is not pinned, `FORBIDDEN`,
    * `NOT_REPLICATED`, `LIMIT_EXCEEDED`, `STORAGE_FAILED` or `CLOSED`, and on abort with the signal's reason.
    */

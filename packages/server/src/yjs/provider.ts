@@ -151,7 +151,7 @@ export class YjsProvider implements Disposable {
   }
 
   /**
-   * Loads a subdocument at any depth, and returns a provider with its own mode, status and cursors (*preview*). That is the
+   * Loads a subdocument at any depth, and returns a provider with its own mode, status and cursors. That is the
    * same object until it is destroyed. Disconnecting or destroying it ends only its cursors and events: the root's provider
    * stores the subdocument, and emits `replaced` for it. Throws `TypeError` for any other document.
    */

@@ -9,7 +9,7 @@ import { withProgress } from "../progress.ts";
 export function leaveCommand(program: Command, { streams }: CliContext): void {
   const command = program
     .command("leave")
-    .summary("drain a member, retire it and stop it (preview)")
+    .summary("drain a member, retire it and stop it")
     .description(
       "Waits until the connected members have confirmed all that the node holds, retires it on all members, and stops it. " +
         "If the drain fails, the node stays a member and keeps serving.",

@@ -77,7 +77,7 @@ function createCommand(parent: Command, { streams }: CliContext): void {
         .default("read"),
     )
     .option("--domain <name...>", "limit it to groups whose id begins with one of these; default: all groups")
-    .option("--cluster", "every member accepts it, and any member can revoke it (preview); default: only this node")
+    .option("--cluster", "every member accepts it, and any member can revoke it; default: only this node")
     .option("--label <text>", "a description")
     .option("--expires <time>", "its lifetime, such as 90m, 12h or 30d; default: unlimited", parseDuration)
     .addHelpText(

@@ -10,7 +10,7 @@ import { exactObject, partialObject } from "../server/schemas.ts";
 import { TIMER_MS_MAX } from "./drain.ts";
 
 const schema = {
-  summary: "Drains the node, retires it on all members, and stops it; as events, with progress (preview)",
+  summary: "Drains the node, retires it on all members, and stops it; as events, with progress",
   tags: ["peers"],
   body: partialObject({
     timeoutMs: {

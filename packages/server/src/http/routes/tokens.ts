@@ -35,7 +35,7 @@ const requestSchema = {
       description: "The domains that it can access; by default all",
     },
     expiresInSeconds: { type: "integer", minimum: 1, description: "By default it does not expire" },
-    cluster: { type: "boolean", description: "Whether every member accepts it (preview); by default only this node" },
+    cluster: { type: "boolean", description: "Whether every member accepts it; by default only this node" },
   },
 } as const;
 
