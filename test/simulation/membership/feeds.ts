@@ -142,21 +142,18 @@ class FeedWorld extends MembershipWorld {
     const unrest = await super.unrest();
     if (unrest !== undefined) return unrest;
     for (const site of this.staying()) {
-      // A member that has left without reaching this one counts for its majority, until the operator removes it.
-      for (const { name, hasLeft } of this.sites)
-        if (hasLeft && site.node && new NodeInternals(site.node).membership.absent().includes(name))
-          this.tellBan(site, name);
-      const { node } = site;
-      const found = await (node && this.#unrestOf(site, node))?.catch((error: unknown): Unrest => [
-        "errors",
-        String(error),
-      ]);
-      if (node === undefined || found !== undefined) return found ?? ["joined", `${site.name} is down`];
+      if (site.node === undefined) return ["joined", `${site.name} is down`];
+      // A restart may still be closing its node.
+      const found = await this.#unrestOf(site, site.node).catch((error: unknown): Unrest => ["errors", String(error)]);
+      if (found !== undefined) return found;
     }
     return undefined;
   }
 
   async #unrestOf(site: Site, node: Node): Promise<Unrest | undefined> {
+    // A member that has left without reaching this one counts for its majority, until the operator removes it.
+    const absent = new NodeInternals(node).membership.absent();
+    for (const { name, hasLeft } of this.sites) if (hasLeft && absent.includes(name)) this.tellBan(site, name);
     const sink = this.#sinks.get(site) as Sink;
     if (feedStatus(node).some(({ pending, isActive }) => pending > 0 || !isActive))
       return ["feed", `${site.name} has the backlog ${JSON.stringify(feedStatus(node))}`];
