@@ -54,6 +54,13 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
     replace: "",
     oracle: "exception",
   },
+  {
+    name: "a resumable message keeps naming a predecessor that the server has dropped",
+    file: `${REPLICATION}/client/protocol/writes/sender.js`,
+    find: "uploads.resumable.forget(run);",
+    replace: "if (isEarly) uploads.resumable.forget(run);",
+    oracle: "delivery",
+  },
 ].map(regression);
 
 /**

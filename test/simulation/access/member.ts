@@ -106,6 +106,8 @@ export class Member {
         rechecked: (user) => user === "forged" && stage.violate("integrity", `${name} takes a client's recheck`),
         notice: (code, message, about) => {
           stage.log?.(name, `${code}: ${message}`);
+          // The end of the tick does not show the events that a deletion has followed within it.
+          if (code === "EPOCH_SUPERSEDED") for (const group of this.host.core.active) this.#checkEvents(group);
           if (code === "UNKNOWN_TYPE" && this.#lacksType) return;
           const isWrong =
             code === "MALFORMED_FRAME" ? about?.peer !== "mal" : /CONFLICT|UNKNOWN_TYPE|REUSED/.test(code);

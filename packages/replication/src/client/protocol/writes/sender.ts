@@ -99,7 +99,9 @@ export class Sender {
     if (cause === "invalid" && !isEarly) this.#refusals++;
     if (cause !== "early" && !(cause === "invalid" && isEarly)) return false;
     attempt.refusal = cause;
-    // It was at the front, so the server takes no writes at present. The next retry repeats it.
+    uploads.resumable.forget(run);
+    // It was at the front, so the server takes no writes at present, or the kept message named a former predecessor. The next retry
+    // repeats it.
     if (!isEarly) return true;
     uploads.takeBack(group, run);
     this.#aheadMax = AHEAD_MIN;

@@ -159,7 +159,6 @@ export class Uploads {
   takeBack(group: Group, run: Run): void {
     const [upload, runs = []] = [this.#of(group), group.engine?.unacknowledged.runs];
     if (upload !== undefined) rewind(upload, runs.slice(runs.indexOf(run)));
-    this.resumable.forget(run);
     this.resume(group);
   }
 
