@@ -7,7 +7,7 @@ export type Decimal = "." | ",";
 /** Digits in groups of three, or in India's groups of two and three. */
 const GROUPS = /^[1-9]\d{0,2}(?:(?:\.\d{3})+|(?:,\d{2})*(?:,\d{3})+)$/;
 /** Spaces and apostrophes only ever separate thousands. */
-const SPACES = /(?<=\d)[ \u00a0\u202f'’](?=\d{3}(?!\d))/g;
+export const SPACES: RegExp = /(?<=\d)[ \u00a0\u202f'’](?=\d{3}(?!\d))/g;
 const NUMBER = /^([+-]?)([.,]?\d[\d.,]*)(e[+-]?\d+)?$/i;
 const REMEDY = 'set the option decimal to "." or ","';
 

@@ -12,15 +12,24 @@ export interface FileStyle extends DateStyle {
   readonly decimals: Convention<Decimal>;
   /** The marks whose meaning the format suggests: a decimal point in JSON, and between commas also a thousands comma. */
   presumedMarks: RegExp | undefined;
+  /** What the texts show that the option `row` has written itself. They decide only for each other. */
+  readonly own: { readonly decimals: Convention<Decimal>; readonly orders: Convention<DateOrder> };
   /** The orders that any text so far shows, whether or not it is stored as a date. */
   readonly seenOrders: Set<DateOrder>;
   /** The line that is being read. */
   line: FileLine | undefined;
 }
 
-/** See `RowChanges.originalOf`. */
-export function originalOf(text: string, field: string, line: FileLine | undefined): string | undefined {
-  return line?.changes?.originalOf(line.row ?? {}, field, text);
+/** The style in which a text of the present line is written. */
+export function styleOfText(text: string, field: string, style: FileStyle): FileStyle {
+  const original = style.line?.origins?.originalOf(field, text);
+  if (original === undefined) return style;
+  // A text that `row` has changed cannot have the format of the file. One that it has joined or added may.
+  const pick = <Choice extends string>(own: Convention<Choice>, ofFile: Convention<Choice>): Convention<Choice> =>
+    original !== "" || own.has(field) ? own : ofFile;
+  const hasPoint = /^[^.,]*\.[^.,]*$/.test(text);
+  const decimals = hasPoint ? new Convention<Decimal>(".") : pick(style.own.decimals, style.decimals);
+  return { ...style, line: undefined, decimals, orders: pick(style.own.orders, style.orders) };
 }
 
 /** Returns a value, an `Unclear`, or undefined if the cell is not written in this way. */
@@ -98,12 +107,10 @@ function readNumberArray(text: string): unknown {
   return items?.every((item) => item === null || typeof item === "number") === true ? items : undefined;
 }
 
-const asNumber = ofText((text, field, { line, decimals, presumedMarks }) => {
-  const isOwnPoint =
-    line?.changes !== undefined && /^[^.,]*\.[^.,]*$/.test(text) && originalOf(text, field, line) !== undefined;
-  return readNumber(text, field, isOwnPoint ? new Convention<Decimal>(".") : decimals, presumedMarks);
-});
-const asDate = ofText(readDate);
+const asNumber = ofText((text, field, style) =>
+  readNumber(text, field, styleOfText(text, field, style).decimals, style.presumedMarks),
+);
+const asDate = ofText((text, field, style) => readDate(text, field, styleOfText(text, field, style)));
 
 /** An array of PostgreSQL whose elements all have one reading. */
 const arrayOf = (read: Reading): Reading =>

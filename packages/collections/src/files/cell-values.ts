@@ -2,7 +2,7 @@
  * Converts the cells of a file to the values of a schema. Standard Schema does not reveal types, so the readings of a cell
  * are offered to the schema until it accepts one. A cell stays a string if the schema accepts that: `007` is not 7.
  */
-import { CrdtError, type StandardIssue } from "@coppice/crdt";
+import { CrdtError, type StandardIssue, isEqualValue } from "@coppice/crdt";
 import { copyOf, isRecord } from "../copy-of.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { pathOf, setAt, validateChange } from "../table/foreign-values.ts";
@@ -19,7 +19,6 @@ import {
   NULL,
   QUOTED_EMPTY,
   type Reading,
-  originalOf,
 } from "./cell-readings.ts";
 import { type Correction, exampleOf, findCorrections, kindOf } from "./coerced-values.ts";
 import { type Convention, Unclear } from "./convention.ts";
@@ -64,6 +63,8 @@ export interface LineValues {
   readonly borrowed: readonly string[];
 }
 
+type Converted = LineValues & { readonly cells: readonly Cell[] };
+
 /** The existing row that a line refers to. */
 type FindRow = (given: Row) => Row | undefined;
 
@@ -102,7 +103,7 @@ export class CellValues {
 
   /** Collects the decimal marks and date orders of some lines, from those columns only that hold numbers or dates. */
   learn(lines: readonly ReadLine[]): void {
-    const { decimals, orders } = this.#style;
+    const { decimals, orders, own } = this.#style;
     for (const line of lines) {
       let trial: { readonly values: LineValues | undefined } | undefined;
       const read = (): LineValues | undefined => (trial ??= { values: this.#tried(line) }).values;
@@ -114,14 +115,15 @@ export class CellValues {
           this.#unrelated.has(field)
         )
           continue;
-        if (decimals.given === undefined) this.#note(decimals, decimalShown, read, line, field);
-        if (orders.given === undefined) this.#note(orders, orderShown, read, line, field);
+        if (decimals.given === undefined) this.#note(decimals, own.decimals, decimalShown, read, line, field);
+        if (orders.given === undefined) this.#note(orders, own.orders, orderShown, read, line, field);
       }
     }
   }
 
   #note<Choice extends string>(
-    to: Convention<Choice>,
+    ofFile: Convention<Choice>,
+    own: Convention<Choice>,
     shownBy: (cell: string) => Choice | undefined,
     read: () => LineValues | undefined,
     source: ReadLine,
@@ -129,16 +131,25 @@ export class CellValues {
   ): void {
     const text = source.row[field] as string;
     const choice = shownBy(text);
-    const line = choice === undefined || to.has(field, choice) ? undefined : read();
-    if (choice === undefined || line === undefined) return;
+    if (choice === undefined) return;
+    const original = source.origins?.originalOf(field, text);
+    const to = original === undefined ? ofFile : own;
+    const inFile = source.origins?.unsure.has(field) === true ? undefined : shownBy(original ?? text);
+    const isKnown = to.has(field, choice) && (inFile === undefined || ofFile.overall.has(inFile));
+    const line = isKnown ? undefined : read();
+    if (line === undefined) return;
     const values = [line.given[field], line.output[field]];
-    if (values.some((value) => typeof value === "number" || value instanceof Date))
-      to.add(field, choice, shownBy(originalOf(text, field, source) ?? ""));
-    else this.#unrelated.add(field);
+    if (!values.some((value) => typeof value === "number" || value instanceof Date))
+      return void this.#unrelated.add(field);
+    to.add(field, choice);
+    if (inFile === undefined) return;
+    // A default of `row` has no cell, and so decides nothing for other fields.
+    ofFile.overall.add(inFile);
+    to.overall.add(choice);
   }
 
   /** Undefined for a bad line, which is reported when it is read in earnest. */
-  #tried(line: ReadLine): LineValues | undefined {
+  #tried(line: ReadLine): Converted | undefined {
     try {
       return this.#style.decimals.trial(() => this.#style.orders.trial(() => this.#read(line)));
     } catch {
@@ -149,6 +160,7 @@ export class CellValues {
   /** Throws `CellError`. */
   read(line: ReadLine): LineValues {
     const { given, output, borrowed, cells } = this.#read(line);
+    this.#checkOrigins(line, output);
     for (const cell of cells) {
       if (cell.unclear !== undefined) throw cellError(cell, ` ${cell.unclear.reason}`);
       // One date that a trusted schema refuses must not take the later ones away from it.
@@ -166,7 +178,22 @@ export class CellValues {
     return { given, output, borrowed };
   }
 
-  #read(line: ReadLine): LineValues & { readonly cells: readonly Cell[] } {
+  /** Throws `CellError` if a value depends on whether the option `row` has passed a text on or has written it. */
+  #checkOrigins(line: ReadLine, output: Row): void {
+    const { origins } = line;
+    if (origins === undefined || origins.unsure.size === 0) return;
+    origins.assumed = "kept";
+    const other = this.#tried(line);
+    const cell = other?.cells.find(
+      ({ field, unclear }) =>
+        origins.unsure.has(field) && (unclear !== undefined || !isEqualValue(output[field], other.output[field])),
+    );
+    if (cell === undefined) return;
+    const remedy = "return a value, which the readers number and date give to row";
+    throw cellError(cell, ` may be a cell of the line, or another that the option row has rewritten: ${remedy}`);
+  }
+
+  #read(line: ReadLine): Converted {
     const given: Record<string, unknown> = { ...line.row };
     this.#foreign = undefined;
     this.#style.line = line;
@@ -184,7 +211,7 @@ export class CellValues {
   }
 
   /** Converts the cells of `given` in place. */
-  #convert(line: ReadLine, given: Record<string, unknown>): LineValues & { readonly cells: readonly Cell[] } {
+  #convert(line: ReadLine, given: Record<string, unknown>): Converted {
     for (const field of this.#definition.fieldNames) delete given[field];
     const cells = Object.keys(given).map((field) => this.#cellOf(line, field, given));
     const borrowed: string[] = [];
@@ -213,7 +240,7 @@ export class CellValues {
   #readingsOf({ quoted, missing }: ReadLine, field: string, content: unknown): readonly Reading[] {
     if (content === null) return NULL;
     if (content !== "" || this.#empty === undefined) return FILLED;
-    if (missing?.includes(field) === true) return MISSING;
+    if (missing?.has(field) === true) return MISSING;
     return quoted?.has(field) === true && !this.#trustsSchema ? QUOTED_EMPTY : this.#empty;
   }
 
@@ -344,16 +371,20 @@ function put(given: Record<string, unknown>, cell: Cell, value: unknown): void {
   else given[cell.field] = exampleOf(value);
 }
 
-function cellError({ field, content, readings }: Cell, reason: string): CellError {
+/** The content of a cell, for a message. */
+export function shown(content: unknown): string {
   const isPlain = content === null || ["string", "number", "boolean"].includes(typeof content);
   const text = isPlain ? JSON.stringify(content) : `(${kindOf(content)})`;
-  const shown = text.length > 80 ? `${text.slice(0, 80)}…` : text;
-  const empty = readings === MISSING ? "is missing, as the line has too few cells" : "is empty";
-  const subject = content === "" ? `${field} ${empty}` : `${field} ${shown}`;
-  return new CellError(subject + reason, field);
+  return text.length > 80 ? `${text.slice(0, 80)}…` : text;
 }
 
-function remedyFor(content: unknown, refusal: string, isCsv: boolean): string {
+function cellError({ field, content, readings }: Cell, reason: string): CellError {
+  const empty = readings === MISSING ? "is missing, as the line has too few cells" : "is empty";
+  const state = content === "" ? empty : content === undefined ? "has no value" : shown(content);
+  return new CellError(`${field} ${state}${reason}`, field);
+}
+
+export function remedyFor(content: unknown, refusal: string, isCsv: boolean): string {
   if (isCsv && typeof content === "string" && /^(?:NA|N\/A|NaN|NULL|None|\\N)$/i.test(content)) {
     return `; if it means no value, set the option nullValue to ${JSON.stringify(content)}`;
   }

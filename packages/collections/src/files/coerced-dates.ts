@@ -1,8 +1,9 @@
 // Decides whether coercion may have a date that the importer cannot read without an option, or not at all.
-import { isRecord } from "../copy-of.ts";
 import { type DateOrder, dayOf, orderShown } from "./cell-date.ts";
-import { type FileStyle, originalOf } from "./cell-readings.ts";
+import { type FileStyle, styleOfText } from "./cell-readings.ts";
 import { Convention } from "./convention.ts";
+import type { FileLine } from "./file-line.ts";
+import { textsIn } from "./text-origins.ts";
 
 /** A date anywhere in a text, with any of the marks that JavaScript accepts. */
 const YEAR_LAST = /(?<![\d:/.-])([0-3]?\d)([-/. ]+)([0-3]?\d)\2(\d{4}|\d\d)(?![\d:])/g;
@@ -14,17 +15,25 @@ function orderOf([, first, , second, year]: RegExpMatchArray): DateOrder | undef
   return orderShown(`${first}/${second}/${year}`);
 }
 
-/** Collects the orders that the strings of a value show, at any depth. */
-export function noteOrders(value: unknown, seen: Set<DateOrder>): void {
-  if (Array.isArray(value) || isRecord(value)) for (const part of Object.values(value)) noteOrders(part, seen);
-  if (typeof value !== "string" || value.search(YEAR_LAST) < 0) return;
-  for (const order of Array.from(value.matchAll(YEAR_LAST), orderOf)) if (order !== undefined) seen.add(order);
+/** Collects the orders that the strings of a line show, at any depth. */
+export function noteOrders({ row, origins }: FileLine, seen: Set<DateOrder>): void {
+  for (const field in row) {
+    for (const text of textsIn(row[field])) {
+      if (text.search(YEAR_LAST) < 0) continue;
+      for (const order of Array.from(text.matchAll(YEAR_LAST), orderOf)) {
+        if (order === undefined || seen.has(order)) continue;
+        // A text of the option `row` may cast doubt on the month coming first, but cannot show it.
+        if (order === "dmy" || origins?.originalOf(field, text) === undefined) seen.add(order);
+      }
+    }
+  }
 }
 
 /** A date that `row` has put in order for a coercion begins with the month, unless the option or its field shows otherwise. */
-export function styleOfDate(text: string, field: string, style: FileStyle): FileStyle {
-  const { orders, seenOrders, line } = style;
-  const original = originalOf(text, field, line);
+export function styleOfDate(text: string, field: string, ofFile: FileStyle): FileStyle {
+  const original = ofFile.line?.origins?.originalOf(field, text);
+  const style = styleOfText(text, field, ofFile);
+  const { orders, seenOrders } = style;
   if (original === undefined || orders.has(field, "dmy")) return style;
   const monthFirst: FileStyle = { ...style, orders: new Convention("mdy") };
   // With points, the file had the day first.

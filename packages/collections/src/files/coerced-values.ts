@@ -95,7 +95,7 @@ function byDeclarations(
 function meantBy(leaf: Leaf, to: Coercion["to"], style: FileStyle): unknown {
   const [text, field] = [String(leaf.content).trim(), fieldOf(leaf)];
   if (to === "boolean") {
-    const truth = readTruth(text) ?? (style.line?.changes?.hasText(text) === false || new Unclear(text, NO_TRUTH));
+    const truth = readTruth(text) ?? (style.line?.origins?.hasText(text) === false || new Unclear(text, NO_TRUTH));
     return truth === true ? undefined : truth;
   }
   if (to === "number") {

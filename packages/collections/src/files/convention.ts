@@ -17,10 +17,10 @@ export class Unclear {
 export class Convention<Choice extends string> {
   /** The choice that an option makes. */
   readonly given: Choice | undefined;
+  /** What decides for a column that shows nothing. */
+  readonly overall: Set<Choice> = new Set();
   /** What the unambiguous cells of each column show. */
   readonly #shown = new Map<string, Set<Choice>>();
-  /** What all columns show, as the file has them. */
-  readonly #inFile = new Set<Choice>();
   /** What the ambiguous cells of each column were read as. */
   #applied = new Map<string, Choice>();
 
@@ -28,19 +28,18 @@ export class Convention<Choice extends string> {
     this.given = given;
   }
 
-  has(field: string, choice: Choice): boolean {
-    return this.#shown.get(field)?.has(choice) === true;
+  /** Whether a column shows a choice; by default, any. */
+  has(field: string, choice?: Choice): boolean {
+    return choice === undefined ? this.#shown.has(field) : this.#shown.get(field)?.has(choice) === true;
   }
 
-  /** @param inFile what the cell showed before the option `row` changed it */
-  add(field: string, choice: Choice, inFile: Choice = choice): void {
-    this.#inFile.add(inFile);
+  add(field: string, choice: Choice): void {
     this.#shown.set(field, (this.#shown.get(field) ?? new Set<Choice>()).add(choice));
   }
 
   /** The choice for an ambiguous cell: that of its column, or else of all columns of its kind. Undefined if they disagree. */
   choose(field: string, presumed?: Choice): Choice | undefined {
-    const shown = this.#shown.get(field) ?? this.#inFile;
+    const shown = this.#shown.get(field) ?? this.overall;
     const [choice = presumed] = shown;
     if (shown.size > 1 || choice === undefined) return undefined;
     this.#applied.set(field, choice);

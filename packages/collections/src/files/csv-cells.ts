@@ -1,6 +1,7 @@
 /** Parts a text of CSV into cells, row by row. The grammar is papaparse's; here is what a file in parts and broken rows need. */
 import type Papa from "papaparse";
 import { ROW_CHARS_MAX, TOO_LONG } from "./file-line.ts";
+import { LongRow } from "./long-row.ts";
 import { countLines } from "./text-source.ts";
 
 export type Parser = typeof Papa;
@@ -35,6 +36,8 @@ const WINDOW_MIN = 1 << 6;
 const WINDOW_MAX = 1 << 14;
 
 const QUOTES = 'has a quotation mark that is not closed, or is not written twice ("") within a quoted cell';
+/** Nothing tells the lines of such a cell from rows that follow a stray quotation mark, so the import stops. */
+const ENDLESS = `${TOO_LONG}, and ${QUOTES}`;
 
 /** Reads a text whose lines end in line feeds, part by part. */
 export class CellReader {
@@ -45,8 +48,8 @@ export class CellReader {
   #line: number;
   /** The begin of a row that is not complete yet. */
   #rest = "";
-  /** Whether the remainder of an overlong line is being discarded. */
-  #isSkipping = false;
+  /** The row whose remainder is being discarded. */
+  #long: LongRow | undefined;
 
   constructor(parser: Parser, delimiter: string, line: number = 1) {
     this.#parser = parser;
@@ -57,10 +60,10 @@ export class CellReader {
     this.#line = line;
   }
 
-  /** The rows that are complete with this part. */
+  /** The rows that are complete with this part. Throws `CsvTrouble` if an oversized row has no certain end. */
   read(part: string, isLast: boolean): readonly Cells[] {
     const rows: Cells[] = [];
-    let text = this.#rest + (this.#isSkipping ? this.#afterLongLine(part) : part);
+    let text = this.#rest + (this.#long === undefined ? part : this.#afterLongRow(this.#long, part, isLast));
     if (this.#padding !== undefined) text = text.replace(this.#padding, "$1");
     const end = isLast ? text.length : text.lastIndexOf("\n") + 1;
     let at = 0;
@@ -69,24 +72,30 @@ export class CellReader {
       // Where files were joined. Papaparse would drop the mark without counting it.
       if (text[at] === "\u{feff}") at++;
       const stop = text.indexOf("\n", at + size) + 1 || end;
-      const isFinal = stop === end && (isLast || text.length - at > ROW_CHARS_MAX);
-      const length = this.#parse(text.slice(at, stop), isFinal, rows);
+      const length = this.#parse(text.slice(at, stop), stop === end && isLast, rows);
       at += length;
       if (length === 0 && stop === end) break;
       if (length === 0) size *= 2;
       else size = rows.at(-1)?.trouble === undefined ? Math.min(2 * size, WINDOW_MAX) : WINDOW_MIN;
     }
     this.#rest = text.slice(at);
-    if (at === end && this.#rest.length > ROW_CHARS_MAX) {
-      rows.push({ line: this.#line++, cells: [], trouble: TOO_LONG });
-      [this.#rest, this.#isSkipping] = ["", true];
-    }
-    return rows;
+    if (this.#rest.length <= ROW_CHARS_MAX) return rows;
+    rows.push({ line: this.#line, cells: [], trouble: TOO_LONG });
+    const begun = this.#rest;
+    [this.#rest, this.#long] = ["", this.#longRow()];
+    return [...rows, ...this.read(begun, isLast)];
   }
 
-  #afterLongLine(part: string): string {
-    this.#isSkipping = !part.includes("\n");
-    return this.#isSkipping ? "" : part.slice(part.indexOf("\n") + 1);
+  #longRow(): LongRow {
+    return new LongRow(this.#line, this.#delimiter, this.#padding !== undefined);
+  }
+
+  #afterLongRow(row: LongRow, part: string, isLast: boolean): string {
+    const length = row.read(part);
+    this.#line += countLines(part, 0, length);
+    if (row.state === "broken" || (isLast && row.state === "quoted")) throw new CsvTrouble(ENDLESS, row.line);
+    if (row.state === "ended") this.#long = undefined;
+    return part.slice(length);
   }
 
   /**
@@ -105,6 +114,8 @@ export class CellReader {
         if (errors.length > 0) {
           parser.abort();
           if (!isFinal && errors.every(({ code }) => code === "MissingQuotes")) return;
+          if (text.length - from > ROW_CHARS_MAX && this.#longRow().read(text.slice(from)) > ROW_CHARS_MAX)
+            throw new CsvTrouble(ENDLESS, this.#line);
           end = text.indexOf("\n", from) + 1 || text.length;
           rows.push({ line: this.#line++, cells: [], trouble: QUOTES });
         } else if (meta.cursor > from) {

@@ -41,7 +41,8 @@ function widthOf(cells: readonly string[]): number {
 }
 
 function namesField(cells: readonly string[], fields: readonly string[]): boolean {
-  return cells.some((cell) => fields.some((field) => isAlike(cell.trim(), field)));
+  const names = new Set(fields.map((field) => field.toLowerCase()));
+  return cells.some((cell) => names.has(cell.trim().toLowerCase()));
 }
 
 /** Whether a row seems to be data, as `ID,Indonesia` is below `code,name`: no empty line separates it from one as wide. */
@@ -61,11 +62,16 @@ function continuesTable(rows: readonly Cells[], index: number): boolean {
 export function describeHeader(rows: readonly Cells[], wanted: readonly string[]): CsvTrouble {
   const first = rows.find(isFilled);
   if (first === undefined) return new CsvTrouble("holds no rows");
-  const names = first.cells.slice(0, HEAD_ROWS).map((cell) => JSON.stringify(cell.trim()));
   const missing = wanted.map((name) => JSON.stringify(name)).join(" and ");
   const remedy =
     "name it in the header, remove the lines above the header, map the columns with the option row, or set the option delimiter; a file without a header needs the option columns";
-  return new CsvTrouble(`no header has a column ${missing}, but ${names.join(", ")}: ${remedy}`, first.line);
+  return new CsvTrouble(`no header has a column ${missing}, but ${listOfNames(first.cells)}: ${remedy}`, first.line);
+}
+
+/** The first names of a header, for a message. */
+export function listOfNames(names: readonly string[]): string {
+  const shown = names.slice(0, HEAD_ROWS).map((name) => JSON.stringify(name.trim().slice(0, 80)));
+  return shown.join(", ") + (names.length > HEAD_ROWS ? ", …" : "");
 }
 
 function isAlike(left: string, right: string): boolean {
@@ -81,14 +87,17 @@ export function freeName(name: string, taken: Map<string, number>): string {
 }
 
 export function columnsOf({ cells, line }: Cells, { fields, wanted }: HeaderNames): readonly string[] {
-  const names = cells.map((cell) => unescapeCell(fields.includes(cell) ? cell : cell.trim()));
-  const unnamed = fields.filter((field) => !names.includes(field));
-  const columns = names.map((name) =>
-    fields.includes(name) ? name : (unnamed.find((field) => isAlike(field, name)) ?? name),
+  const known = new Set(fields);
+  const names = cells.map((cell) => unescapeCell(known.has(cell) ? cell : cell.trim()));
+  const named = new Set(names);
+  const unnamed = new Map(
+    fields.toReversed().flatMap((field) => (named.has(field) ? [] : [[field.toLowerCase(), field]])),
   );
+  const columns = names.map((name) => (known.has(name) ? name : (unnamed.get(name.toLowerCase()) ?? name)));
   const taken = new Map(columns.map((name) => [name, 1]));
-  return columns.map((name, index) => {
-    if (name === "" || columns.indexOf(name) === index) return name;
+  const unused = new Set(columns);
+  return columns.map((name) => {
+    if (name === "" || unused.delete(name)) return name;
     if (wanted === undefined) return freeName(name, taken);
     throw new CsvTrouble(
       `two columns are named ${JSON.stringify(name)}: rename one, or choose with the option row`,

@@ -9,12 +9,15 @@ export interface WatchedLine {
   readonly read: ReadonlySet<string>;
 }
 
-/** A stored field that `row` has omitted, and the line without and with that value in its empty cell. */
+/** A stored field that `row` has omitted, and its value as the text of the empty cell with its name. */
 export interface OmittedField {
   readonly field: string;
-  readonly cells: AnyRow;
-  readonly filled: AnyRow;
+  readonly column: string;
+  readonly text: string;
 }
+
+/** Each field takes two calls of `row` with the whole line, so more than these are first tried together. */
+const SINGLY_MAX = 16;
 
 /** Notes which empty cells of `line` are read: no result depends on the others. A proxy could not be cloned. `cells` is a copy. */
 export function watchEmptyCells(line: AnyRow, cells: AnyRow): WatchedLine {
@@ -36,11 +39,11 @@ export function watchCell(line: AnyRow, column: string, read: Set<string>): void
 }
 
 /** @param omitted the stored fields that the result of `row` lacks */
-export function withEmptyCell({ cells, read }: WatchedLine, omitted: AnyRow): OmittedField[] {
-  const empty = [...read];
+export function withEmptyCell({ read }: WatchedLine, omitted: AnyRow): OmittedField[] {
+  const empty = new Map([...read].toReversed().map((name) => [plainName(name), name]));
   return Object.entries(omitted).flatMap(([field, value]) => {
-    const column = empty.find((name) => plainName(name) === plainName(field));
-    return column === undefined ? [] : [{ field, cells, filled: { ...cells, [column]: textOf(value) } }];
+    const column = empty.get(plainName(field));
+    return column === undefined ? [] : [{ field, column, text: textOf(value) }];
   });
 }
 
@@ -50,17 +53,23 @@ function textOf(value: unknown): string {
   return JSON.stringify(value, (_, part: unknown) => (typeof part === "bigint" ? String(part) : part));
 }
 
-/** Whether `row` sets the field only while the cell is filled. A doubt keeps the stored value. */
-export function followsCell(
-  { field, cells, filled }: OmittedField,
+/** The fields that `row` sets only while their cells are filled. A doubt keeps the stored value. */
+export function emptiedFields(
+  omitted: readonly OmittedField[],
+  cells: AnyRow,
   row: (cells: AnyRow) => AnyRow | undefined,
-): boolean {
-  try {
-    if (row(filled)?.[field] === undefined) return false;
-    // A function with state may have set it because of an earlier call.
-    const again = row({ ...cells });
-    return again !== undefined && again[field] === undefined;
-  } catch {
-    return false;
-  }
+): string[] {
+  const follow = (tried: readonly OmittedField[]): boolean => {
+    try {
+      const filled = row({ ...cells, ...Object.fromEntries(tried.map(({ column, text }) => [column, text])) });
+      if (tried.some(({ field }) => filled?.[field] === undefined)) return false;
+      // A function with state may have set it because of an earlier call.
+      const again = row({ ...cells });
+      return again !== undefined && tried.every(({ field }) => again[field] === undefined);
+    } catch {
+      return false;
+    }
+  };
+  const emptied = omitted.length > SINGLY_MAX && follow(omitted) ? omitted : omitted.filter((each) => follow([each]));
+  return emptied.map(({ field }) => field);
 }

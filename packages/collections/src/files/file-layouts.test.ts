@@ -28,12 +28,18 @@ const ITEMS = JSON.stringify(ROWS);
 describe("an array within an object", () => {
   it.each<[string, Options?]>([
     [`{"data": ${ITEMS}}`],
-    [`{"note": "\\"[{", "links": [{}], "data": ${ITEMS}, "next": {"data": [1]}}`],
+    [`{"note": "\\"[{", "errors": [], "error": null, "data": ${ITEMS}, "next": {"data": [1]}}`],
     [`{"tags": ["x"], "result": {"items": ${ITEMS}}}`],
     [`{"id": "x", "data": [{}], "r": {"\\u00e4": ${ITEMS}}}`, { arrayAt: "r.ä" }],
     [`{"data": ${ITEMS}}`, { row: ({ id, v = 0 }) => ({ id: String(id), v }) }],
     [`{"data": ${ITEMS}}`, { row: ({ id, v }) => ({ id: (id as string).trim(), v }) }],
     [`{"data": ${ITEMS}}`, { row: ({ id, v = 0 }) => ({ id: [id].join("-") || "-", v }) }],
+    [`{"message": "Found 2", "data": ${ITEMS}}`],
+    [`{"message": "OK", "status": 200, "items": ${ITEMS}}`],
+    [`{"error": "ignored", "items": ${ITEMS}}`, { arrayAt: "items" }],
+    [`{"total": 2, "data": ${ITEMS}}`, { row: (line) => ({ ...line, id: String(line["id"]) }) }],
+    [`{"total": 2, "data": ${ITEMS}}`, { row: (line) => ({ ...line, id: (line["id"] as string).trim() }) }],
+    [`{"v": 2, "data": ${ITEMS}}`, { row: ({ id }, { number }) => ({ id, v: number("v") }) }],
     [`{"items": ${ITEMS}, "total": 2}`, { row: (line) => (Number(line["v"]) > 1 ? line : undefined) }],
   ])("is read: %s", async (text, options) => {
     expect(await read("a.json", text, options)).toEqual(ROWS);
@@ -42,6 +48,43 @@ describe("an array within an object", () => {
   it("may be longer than a row", { tags: "deep" }, async () => {
     const data = ROWS.map((row) => ({ ...row, dropped: "x".repeat(3e6) }));
     expect(await read("a.json", JSON.stringify({ data }))).toEqual(ROWS);
+  });
+
+  it("is refused if an error follows more text than a row may have", { tags: "deep" }, async () => {
+    const data = ROWS.map((row) => ({ ...row, dropped: "x".repeat(3e6) }));
+    await expect(read("a.json", JSON.stringify({ data, error: "timeout" }))).rejects.toThrow(/an error.*arrayAt/);
+  });
+
+  describe("is not read in place of its object", () => {
+    const parts = [{ sku: "nut", cost: { net: 1 } }];
+    const kit = (members: object): string => JSON.stringify({ sku: "kit", cost: { net: 2 }, ...members, parts });
+    const row: Options["row"] = ({ sku, cost, isDraft }) => {
+      if (isDraft === true) throw new RangeError("a draft");
+      return { id: sku, v: (cost as { net: unknown }).net };
+    };
+
+    it.each<[object, RegExp]>([
+      [{ cost: { net: "on request" } }, /v "on request".*arrayAt to "parts"/],
+      [{ isDraft: true }, /^a draft$/],
+      [{ sku: "" }, /empty string/],
+      [{ cost: undefined }, /the option row throws.*net.*arrayAt/],
+    ])("if that has an error: %j", async (members, reason) => {
+      for (const make of [row, ((line, place) => row({ ...line }, place)) satisfies typeof row])
+        await expect(read("a.json", kit(members), { row: make })).rejects.toThrow(reason);
+    });
+
+    it.each(["undefined-size", "NaN"])("if its key is %j", async (sku) => {
+      expect(await read("a.json", kit({ sku }), { row })).toEqual([{ id: sku, v: 2 }]);
+    });
+
+    it("if the schema makes the key, and refuses a member", async () => {
+      await using node = await createNode({});
+      const keyed = z
+        .object({ sku: z.string(), cost: z.object({ net: z.number() }) })
+        .transform(({ sku }) => ({ id: sku }));
+      const table = await openTable(node, defineTable({ name: "items", key: "id", schema: keyed }));
+      await expect(importRows(table, new File([kit({ cost: 5 })], "a.json"))).rejects.toThrow("cost 5");
+    });
   });
 
   it("is part of an object that makes a row", async () => {
@@ -64,7 +107,9 @@ describe("an array within an object", () => {
       const table = await openTable(node, defineTable({ name: "items", key: "id", schema }));
       await table.putAll(ROWS);
       const options: Options = { replace: true, row: (line) => (line["status"] === "active" ? line : undefined) };
-      await expect(importRows(table, new File([text], "a.json"), options)).rejects.toThrow(/empty the table.*arrayAt/);
+      await expect(importRows(table, new File([text], "a.json"), options)).rejects.toThrow(
+        /(?:empty the table|an error).*arrayAt/,
+      );
       expect(await importRows(table, new File([text], "a.json"), { ...options, onBad() {} })).toMatchObject({ bad: 1 });
       expect([...table.rows()]).toEqual(ROWS);
     },
@@ -78,6 +123,12 @@ describe("an array within an object", () => {
     [ITEMS, /omit the option/, { arrayAt: "data" }],
     [`{"errors": ${ITEMS}}`, /arrayAt/, { replace: true }],
     [`{"data": null, "problems": ${ITEMS}}`, /arrayAt/, { replace: true }],
+    [`{"links": [{}], "data": ${ITEMS}}`, /several arrays.*arrayAt/, { row: ({ id }) => ({ id: String(id), v: 0 }) }],
+    [`{"items": [], "categories": ${ITEMS}}`, /arrayAt to "items" or "categories"/],
+    ['{"items": []}', /arrayAt to "items"/],
+    ['{"data": [], "error": {"code": 401}}', /error in "error.code".*arrayAt/],
+    ['{"data": [], "message": "Too many requests"}', /error in "message"/],
+    [`{"message": "Too many requests", "details": ${ITEMS}}`, /error in "message"/],
     ['{"errors": []}', /\.id/, { replace: true }],
     ['{\n"data": [\n{"id": "a", "v": "x"}]}', /3.*item 1/],
   ])("is refused: %s", async (text, reason, options) => {
@@ -93,6 +144,11 @@ describe("the options columns and fromLine", () => {
     ["1, a, x, 1.5, y\n2, b,x, 2.5, y\n", { columns: ["", "id", "", "v", ""] }],
     ["a\t1.5\nb\t2.5\n", { columns: ["key", "v"], row: ({ key, v }) => ({ id: key, v }) }],
     ["Key,Amount\na,1.5\nb,2.5\n", { columns, fromLine: 2 }],
+    [
+      "Bill\nid,v,x\na\t,1.5\t,1\tx\t\nb\t,2.5\t,1\tx\t\n",
+      { fromLine: 2, row: ({ id, v }) => ({ id: String(id).trim(), v }) },
+    ],
+    ['a,1.5,"x\ny"\rb,2.5,z\r', { columns: [...columns, ""] }],
     ["Account,1,2\nid;v\na;1,5\nb;2,5\n", { fromLine: 2, row: (line) => line }],
   ])("read %j", async (text, options) => {
     expect(await read("a.csv", text, options)).toEqual(ROWS);
@@ -103,6 +159,17 @@ describe("the options columns and fromLine", () => {
     ["ID,v\na,1\n", { columns }, "is a header"],
     ["", { columns, replace: true }, "is empty"],
     ["a,1\n", {}, "needs the option columns"],
+    [
+      `Report\n${"Title\n".repeat(25)}id,v\na,1\n`,
+      { row: (line) => line },
+      "if line 1 is not the header, set the option fromLine",
+    ],
+    [
+      `${"Title\n".repeat(25)}id,v\na,1\n`,
+      { row: (line) => (line["Title"] === "Title" ? undefined : line) },
+      "fromLine",
+    ],
+    ["ID,V\na,1\n", { row: ({ id, v }) => ({ id, v }) }, 'gets the columns "ID", "V"'],
     ["a,1\n", { columns: ["key", "v"] }, "lacks the key field id"],
     ["a,1\n", { columns: ["id", "id"] }, "different names"],
     ["a,1\n", { columns, fromLine: 0 }, "positive integer"],
@@ -126,6 +193,39 @@ describe("an oversized row", { tags: "deep" }, () => {
     expect(parts).toBeLessThan(10);
   });
 
+  describe.each([", ", "||"])("with a quoted cell between %j", (delimiter) => {
+    const line = (...cells: string[]): string => `${cells.join(delimiter)}\n`;
+    const inner = line("a", "9", '""x""') + "x|y|z|1\t2\t3\t4\t5\n".repeat(30);
+    const start = line("id", "v", "note") + line("a", "1.5", "");
+    const options = { format: "csv", ...(delimiter === "||" && { delimiter }), row: (cells: object) => cells } as const;
+    const inParts = (text: string, size: number): ReadableStream<Uint8Array> =>
+      ReadableStream.from(
+        Array.from({ length: Math.ceil(text.length / size) }, (_, at) =>
+          Buffer.from(text.slice(at * size, (at + 1) * size)),
+        ),
+      );
+    const cell = inner.repeat(10_000);
+
+    it.each([
+      ["many lines", line("c", "1", `"${cell}"`)],
+      ["a long first line", line("c", "1", `"${"x".repeat(5e6)}\n${inner}"`)],
+      ["a second cell", line("c", `"${cell}"`, `"\n${inner}"`)],
+      ["a long bare cell before it", line(`5" ${"x".repeat(5e6)}`, "1", `"\n${inner}"`)],
+    ])("is one bad line: %s", async (_name, long) => {
+      const bad: number[] = [];
+      const text = start + long + line("b", "2.5", "") + line("d", "many", "");
+      expect(await read("a", inParts(text, 400_001), { ...options, onBad: (each) => bad.push(each.line) })).toEqual(
+        ROWS,
+      );
+      expect(bad).toEqual([3, text.split("\n").length - 1]);
+    });
+
+    it.each(["", '"x\n'])("stops the import if the cell does not end: %j", async (rest) => {
+      const source = inParts(start + line("c", "1", `"${cell}`) + rest, 1e7);
+      await expect(read("a", source, { ...options, onBad() {} })).rejects.toThrow(/line 3: is longer.*quotation mark/);
+    });
+  });
+
   it("is one bad line, and is not parsed", async () => {
     const bad: string[] = [];
     const text = `[{"x": [${"{},".repeat(6e5)}broken]}, {"x": "${"x".repeat(5e6)}"}, ${ITEMS.slice(1)}`;
@@ -139,6 +239,34 @@ describe("a decimal point that row has written", () => {
   it.each(["15.01.2026", "11.2021", "1.202", "No. 1.202"])("stays one beside %s", async (other) => {
     const row: Options["row"] = ({ id, x }) => ({ id, v: pointed(x) });
     expect(await read("a.csv", `id;x;y\na;1,202;${other}\n`, { row, decimal: "," })).toEqual([{ id: "a", v: 1.202 }]);
+  });
+
+  it("is refused if nothing tells it from a cell", async () => {
+    const row: Options["row"] = ({ id, x, y }) => ({ id, v: pointed(x), w: y });
+    await expect(read("a.csv", "id;x;y\na;1,202;1.202\n", { row, decimal: "," })).rejects.toThrow("readers number");
+  });
+
+  it.each(["0.00", ".5"])("as the default %s decides nothing for the cells of its field", async (text) => {
+    const row: Options["row"] = ({ id, x }) => ({ id, v: x === "" ? text : x });
+    await expect(read("a.csv", "id;x\na;1.202\nb;\n", { row })).rejects.toThrow("set the option decimal");
+    expect(await read("a.csv", "id;x\na;1.202\nb;\nc;2,5\n", { row })).toMatchObject([
+      { v: 1202 },
+      { v: Number(text) },
+      { v: 2.5 },
+    ]);
+  });
+
+  // Work that grows with the cube of the equal cells would take hours.
+  it("is read in a row of 2 000 equal cells", { tags: "deep" }, async () => {
+    await using node = await createNode({});
+    const days = Array.from({ length: 2000 }, (_, day) => `day${day}`);
+    const wide = z.object({ id: z.string() }).catchall(z.coerce.number());
+    const table = await openTable(node, defineTable({ name: "items", key: "id", schema: wide }));
+    const file = new File([`id;${days.join(";").toUpperCase()}\na${";1,202".repeat(days.length)}\n`], "a.csv");
+    const row = (line: Record<string, unknown>) =>
+      Object.entries(line).map(([name, cell]) => [name.toLowerCase(), pointed(cell)]);
+    await importRows(table, file, { row: (line) => Object.fromEntries(row(line)) });
+    expect(days.filter((day) => table.get("a")?.[day] !== 1.202)).toEqual([]);
   });
 
   it("decides nothing for other columns", async () => {

@@ -1,5 +1,5 @@
 import type { WatchedLine } from "./emptied-fields.ts";
-import type { RowChanges } from "./row-changes.ts";
+import type { TextOrigins } from "./text-origins.ts";
 
 export interface Position {
   /** Counted from 1. */
@@ -19,17 +19,19 @@ export interface FileLine extends Position {
   /** The cells that the option `row` was given, if an empty one may remove a field. */
   readonly cells?: WatchedLine | undefined;
   /** Set if the option `row` has made its fields. */
-  readonly changes?: RowChanges;
+  readonly origins?: TextOrigins;
   /** Why it could not be read. */
   readonly trouble?: string;
   /** Why it is probably no row, although it has cells. The option `row` may still skip it. */
   readonly doubt?: string | undefined;
   /** Why it is probably truncated. The option `row` may still skip it. */
   readonly cut?: string | undefined;
+  /** Whether it is a file's only object, and may have the rows within it, or an error in their place. */
+  readonly mayHideRows?: boolean;
   /** Columns whose quotation marks mean that the cell is a string, exactly as written. */
   readonly quoted?: ReadonlySet<string> | undefined;
   /** Columns after the end of a short line. */
-  readonly missing?: readonly string[] | undefined;
+  readonly missing?: ReadonlySet<string> | undefined;
 }
 
 /** Whether a cell is a long number as a spreadsheet shortens it. As a key it would stand for many rows. */

@@ -25,6 +25,7 @@ export function styleOf(options: DateOptions & { readonly decimal?: Decimal }): 
     decimals: new Convention(decimal),
     presumedMarks: /\./,
     orders: new Convention(dateOrder),
+    own: { decimals: new Convention(decimal), orders: new Convention(dateOrder) },
     seenOrders: new Set(),
     line: undefined,
     timeZone: timeZone === undefined ? undefined : timeZoneOf(timeZone),

@@ -3,6 +3,7 @@ import type { StructFields } from "@coppice/crdt";
 import { listFiles } from "#files";
 import { warnOfNames } from "@coppice/storage/basics";
 import type { Table } from "../table/table.ts";
+import type { CellReaders } from "./cell-readers.ts";
 import type { DateOptions } from "./file-style.ts";
 import { type BadLine, type FilePlace, importRows } from "./import-rows.ts";
 
@@ -32,8 +33,8 @@ export interface ImportJsonlOptions<
   /** Builds a row from a line, as in `importRows`. */
   readonly row?: (
     line: Readonly<Record<string, unknown>>,
-    place: FilePlace & { readonly name: string },
-  ) => Partial<Input> | undefined;
+    place: FilePlace & CellReaders & { readonly name: string },
+  ) => { [Field in keyof Input]?: Input[Field] | undefined } | undefined;
   /** Whether a non-empty table is replaced by its file; otherwise it is skipped. Default true. */
   readonly overwrite?: boolean;
   /** Called with each invalid line, which is skipped. */
@@ -82,7 +83,7 @@ export async function importJsonl<Row, Input, Key, Fields extends StructFields, 
         epoch,
         replace: true,
         onBad,
-        ...(row !== undefined && { row: (line, place) => row(line, { ...place, name }) }),
+        ...(row !== undefined && { row: (line, place) => row(line, Object.assign(place, { name })) }),
         onProgress: ({ rows: read, bytes }) =>
           onProgress?.({ files: done.files, rows: done.rows + read, bytes: before + bytes, size }),
         ...(signal !== undefined && { signal }),

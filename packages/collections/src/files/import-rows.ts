@@ -9,7 +9,6 @@ import { knownPart } from "../table/foreign-values.ts";
 import type { LoadMark, LoadOptions } from "../table/load-source.ts";
 import { IMPORTING, type OpenTable } from "../table/open-table.ts";
 import { keyOf, rowKeyText } from "../order/row-key.ts";
-import { without } from "../table/read-row.ts";
 import type { Replacement } from "../table/replacement.ts";
 import type { Table } from "../table/table.ts";
 import type { AnyRow } from "../table/table-index.ts";
@@ -18,11 +17,13 @@ import { type Partition, groupIdOf, partitionOfRow } from "../table/partitions.t
 import type { RestoreWait } from "../table/pending-restore.ts";
 import { uniqueRefusals } from "../table/unique-refusals.ts";
 import type { Decimal } from "./cell-number.ts";
+import { type CellReaders, FileReaders } from "./cell-readers.ts";
 import type { FileStyle } from "./cell-readings.ts";
 import { CellError, CellValues, type LineValues, type ReadLine } from "./cell-values.ts";
 import { noteOrders } from "./coerced-dates.ts";
-import { CsvTrouble } from "./csv-cells.ts";
-import { type OmittedField, followsCell, watchCell, watchEmptyCells, withEmptyCell } from "./emptied-fields.ts";
+import { type Cells, CsvTrouble } from "./csv-cells.ts";
+import { listOfNames } from "./csv-header.ts";
+import { type OmittedField, emptiedFields, watchEmptyCells, withEmptyCell } from "./emptied-fields.ts";
 import { type FileLine, type Position, TOO_LONG } from "./file-line.ts";
 import { type DateOptions, styleOf } from "./file-style.ts";
 import { type FileFormat, checkCsvOptions, checkLayout, formatOf } from "./format.ts";
@@ -33,8 +34,9 @@ import { invalidFile } from "./opened-file.ts";
 import { readCsv } from "./read-csv.ts";
 import { readJsonFile } from "./read-json-file.ts";
 import { readJsonl } from "./read-jsonl.ts";
-import { RowChanges } from "./row-changes.ts";
+import { SoleObject } from "./sole-object.ts";
 import { SparedRows } from "./spared-rows.ts";
+import { type FieldHabits, TextOrigins } from "./text-origins.ts";
 import { type FileSource, closeSource, readText } from "./text-source.ts";
 
 const ROWS_PER_TURN = 1000;
@@ -85,8 +87,14 @@ export interface ImportResult {
 export interface ImportOptions<Input> extends DateOptions, LoadOptions {
   /** The file format. Default: inferred from the extension, `.json`, `.jsonl`, `.ndjson`, `.csv`, `.tsv` or `.txt`. */
   readonly format?: FileFormat;
-  /** Builds a row from the cells by column name, or from a JSON object. Returns undefined to skip the line. */
-  readonly row?: (line: Readonly<Record<string, unknown>>, place: FilePlace) => Partial<Input> | undefined;
+  /**
+   * Builds a row from the cells by column name, or from a JSON object. Returns undefined to skip the line. The second
+   * argument has readers for the numbers and dates of the line.
+   */
+  readonly row?: (
+    line: Readonly<Record<string, unknown>>,
+    place: FilePlace & CellReaders,
+  ) => { [Field in keyof Input]?: Input[Field] | undefined } | undefined;
   /**
    * Atomically replaces the table's rows with the file's. Rows that a bad line may refer to are kept. Default false.
    */
@@ -120,7 +128,7 @@ export interface ImportOptions<Input> extends DateOptions, LoadOptions {
   readonly columns?: readonly string[];
   /** The line at which CSV begins, with its header if it has one. Earlier lines are skipped. Default 1. */
   readonly fromLine?: number;
-  /** Where a JSON object has the array of rows: a name, or a path such as `result.items`. Default: detected from the file. */
+  /** Where a JSON object has the array of rows: a name, or a path such as `result.items`. Default: its only array. */
   readonly arrayAt?: string;
   /** The decimal mark in CSV. Default: detected from the file. */
   readonly decimal?: Decimal;
@@ -193,13 +201,15 @@ interface CheckedLine {
   readonly part: RowPart | undefined;
   readonly load: LoadMark | undefined;
   readonly omitted: readonly OmittedField[];
+  /** The cells that the option `row` was given, if it has omitted fields. */
+  readonly cells: AnyRow | undefined;
 }
 
 /** One file on its way into a table. */
 class Import {
   readonly #table: OpenTable;
   readonly #definition: TableDefinition;
-  readonly #fields: readonly string[];
+  readonly #fields: ReadonlySet<string>;
   readonly #file: HashedFile;
   readonly #style: FileStyle;
   readonly #options: ImportOptions<AnyRow>;
@@ -208,10 +218,13 @@ class Import {
   readonly #ignored = new Set<string>();
   /** A line that the option `row` has skipped, and that may stand for missing rows: a truncated one, or a wrapper. */
   #doubted: { readonly at: Position; readonly reason: string } | undefined;
-  /** See `RowChanges`. */
-  readonly #sources = new Map<string, string>();
+  readonly #habits: FieldHabits = new Map();
+  readonly #readers: FileReaders;
+  /** Follows the reason for a field that the option `row` has left without a value. */
+  #columnsHint = "";
   /** The only object of a JSON file, if it has proved to be a row. `row` is not called again for it. */
   #sole: FileLine | [] | undefined;
+  #isCsv = false;
   #written = 0;
   #bad = 0;
   #skipped = 0;
@@ -220,10 +233,11 @@ class Import {
   constructor(table: OpenTable, file: HashedFile, style: FileStyle, options: ImportOptions<AnyRow>) {
     this.#table = table;
     this.#definition = table.definition;
-    this.#fields = fieldsOf(table.definition);
+    this.#fields = new Set(fieldsOf(table.definition));
     this.#spared = new SparedRows(table.definition.keyFields);
     this.#file = file;
     this.#style = style;
+    this.#readers = new FileReaders(style);
     this.#options = options;
   }
 
@@ -322,19 +336,29 @@ class Import {
     });
   }
 
-  #removeEmptied(replacement: Replacement, { at, row, part, load, omitted }: CheckedLine): void {
-    const { line } = at;
-    const make = (cells: AnyRow): AnyRow | undefined => this.#options.row?.(cells, { file: this.#file.name, line });
+  #removeEmptied(replacement: Replacement, { at, row, part, load, omitted, cells = {} }: CheckedLine): void {
+    const make = (line: AnyRow): AnyRow | undefined => this.#options.row?.(line, this.#placeOf(at, line, true));
     let fields = part?.fields ?? [];
-    for (const { field } of omitted.filter((each) => followsCell(each, make))) {
+    const remove = (more: readonly string[]): boolean => {
       try {
-        replacement.add(row, part && { ...part, fields: [...fields, field] }, load);
-        fields = [...fields, field];
+        replacement.add(row, part && { ...part, fields: [...fields, ...more] }, load);
+        fields = [...fields, ...more];
+        return true;
       } catch (error) {
-        // The schema requires the field, so it stays.
+        // The schema requires a field, so it stays.
         ofRow(error);
+        return false;
       }
-    }
+    };
+    const emptied = emptiedFields(omitted, cells, make);
+    if (emptied.length <= 1 || !remove(emptied)) for (const field of emptied) remove([field]);
+  }
+
+  /** The readers are not enumerable, because a program may copy the place into its row. */
+  #placeOf({ line }: Position, cells: AnyRow, isTrial: boolean = false): FilePlace & CellReaders {
+    const { number, date } = this.#readers.of(cells, { isCsv: this.#isCsv, isTrial });
+    const readers = { number: { value: number }, date: { value: date } };
+    return Object.defineProperties({ file: this.#file.name, line }, readers) as FilePlace & CellReaders;
   }
 
   /** Refuses a doubted line if rows would be deleted: nothing tells a footer from a cut before those rows. */
@@ -376,7 +400,7 @@ class Import {
     const { nullValue = "", wholeRows = false, trustSchema = false, onProgress, signal } = this.#options;
     const format = formatOf(this.#file.name, this.#options.format);
     checkLayout(format, this.#options);
-    const isCsv = format === "csv";
+    const isCsv = (this.#isCsv = format === "csv");
     const values = new CellValues(this.#definition, {
       style: this.#style,
       empty: isCsv ? (nullValue === "" ? "null" : "absent") : "string",
@@ -386,18 +410,19 @@ class Import {
     let isFirst = true;
     // The rest of such a line may be most of the file.
     const stops = (line?: FileLine): boolean => line?.trouble === TOO_LONG && this.#options.onBad === undefined;
-    for await (const found of inBatches(this.#lines(format, values), stops)) {
+    for await (const found of inBatches(this.#lines(format), stops)) {
       // Only if this is the whole file, so that no later line can contradict it.
       if (isCsv && isFirst && found.length < ROWS_PER_TURN && !stops(found.at(-1)))
         this.#style.presumedMarks &&= /[.,]/;
       isFirst = false;
+      this.#readers.begin(found);
       const lines = found.flatMap(
         (line) =>
           this.#sole ??
           this.#mapped(wholeRows ? { ...line, missing: undefined, cut: undefined } : line, isCsv && !wholeRows),
       );
       if (format !== "jsonl") values.learn(lines.filter(isRead));
-      for (const { row } of lines) noteOrders(row, this.#style.seenOrders);
+      for (const line of lines) noteOrders(line, this.#style.seenOrders);
       yield lines.flatMap((line) => this.#checked(line, values, isCsv) ?? []);
       onProgress?.({ rows: this.#keys.size, bad: this.#bad, bytes: this.#bytes, size: this.#file.size });
       await nextTurn();
@@ -406,13 +431,13 @@ class Import {
     return undefined;
   }
 
-  async *#lines(format: FileFormat, values: CellValues): AsyncGenerator<readonly FileLine[], undefined> {
+  async *#lines(format: FileFormat): AsyncGenerator<readonly FileLine[], undefined> {
     const {
       encoding,
       delimiter,
       nullValue,
       columns,
-      fromLine = 1,
+      fromLine,
       arrayAt,
       row,
       wholeRows: isIntact,
@@ -423,10 +448,13 @@ class Import {
     if (format === "jsonl") return yield* readJsonl(text, row !== undefined);
     if (format === "json") {
       const [{ keyFields }, file] = [this.#definition, this.#file.name];
-      const isRow = (line: FileLine): boolean => this.#isSoleRow(line, values);
+      const isRow = (line: FileLine): boolean => this.#isSoleRow(line);
       return yield* readJsonFile(text, { file, isMapped: row !== undefined, arrayAt, keyFields, isRow });
     }
-    const onHeader = (mark: string, skipped: number): void => {
+    const onHeader = (mark: string, skipped: number, header: Cells): void => {
+      const remedy = columns === undefined ? `; if line ${header.line} is not the header, set the option fromLine` : "";
+      if (row !== undefined)
+        this.#columnsHint = `; the option row gets the columns ${listOfNames(header.cells)}${remedy}`;
       if (!mark.startsWith(",")) this.#style.presumedMarks = undefined;
       this.#skipped += skipped;
     };
@@ -442,49 +470,49 @@ class Import {
     }
   }
 
-  /** Whether the option `row` or the schema takes an object that looks like a wrapper for a row. */
-  #isSoleRow(found: FileLine, values: CellValues): boolean {
-    const { row: make } = this.#options;
-    const used = new Set<string>();
-    const watched: ImportOptions<AnyRow>["row"] = (object, place) => {
-      for (const name of Object.keys(object)) watchCell(object, name, used);
-      // The result may contain the object itself.
-      return copyOf(make?.(object, place));
-    };
+  /** Whether an object that looks like a wrapper yields a row. Its errors then stand, and so does skipping it. */
+  #isSoleRow(found: FileLine): boolean {
+    if (!isRead(found)) return false;
+    const [{ row: make }, object] = [this.#options, new SoleObject(found.row)];
+    if (make === undefined) return object.yieldsRow(found.row, this.#definition);
+    this.#readers.begin([found]);
     try {
-      const [line] = [this.#mapped(found, false, make && watched)].flat();
-      // A function for the items finds none of their members in a wrapper.
-      if (make === undefined || used.size > 0) this.#sole = line === undefined ? [] : this.#ifKeyed(line, values);
-    } catch {
-      // Nor need it expect one.
+      const line = this.#mapped(found, false, (cells, place) => object.pass(cells, () => make(cells, place)));
+      const isRow = Array.isArray(line)
+        ? object.isRead || found.mayHideRows !== true
+        : object.isRead && (!isRead(line) || object.yieldsRow(line.row, this.#definition));
+      if (isRow) this.#sole = line;
+      else [this.#skipped, this.#doubted] = [0, undefined];
+      return isRow;
+    } catch (error) {
+      if (!object.owns(error)) return false;
+      // That is how a function for the items fails.
+      if (!(error instanceof TypeError)) throw error;
+      throw invalidFile(this.#file.name, found.line, `the option row throws "${error.message}"${found.hint}`, error);
     }
-    if (this.#sole === undefined) [this.#skipped, this.#doubted] = [0, undefined];
-    return this.#sole !== undefined;
-  }
-
-  #ifKeyed(line: FileLine, values: CellValues): FileLine | undefined {
-    if (!isRead(line)) return undefined;
-    values.learn([line]);
-    // That is what `String(line.id)` makes of a wrapper.
-    return rowKeyText(this.#definition, values.read(line).output).includes("undefined") ? undefined : line;
   }
 
   /** Applies the option `row`. */
   #mapped(found: FileLine, isPart: boolean, make: ImportOptions<AnyRow>["row"] = this.#options.row): FileLine | [] {
     const { replace = false, keepOmitted = false } = this.#options;
-    const refused = (trouble: string): FileLine => ({ line: found.line, row: undefined, trouble });
+    const { line, item, hint } = found;
+    const refused = (trouble: string): FileLine => ({ line, item, hint, row: undefined, trouble });
     const doubt = found.cut ?? found.doubt;
     if (make === undefined || !isRead(found)) return doubt === undefined ? found : refused(doubt);
-    const copy = isPart && replace && !keepOmitted && found.missing === undefined ? { ...found.row } : undefined;
-    const changes = new RowChanges(found.row, this.#sources);
-    const cells = copy && watchEmptyCells(found.row, copy);
+    // The function may change its line, whose cells the readers of other lines need.
+    const given = { ...found.row };
+    const origins = new TextOrigins(given, this.#habits);
+    const mayRemove = isPart && replace && !keepOmitted && found.missing === undefined;
+    const cells = mayRemove ? watchEmptyCells(given, found.row) : undefined;
     let row: AnyRow | undefined;
     try {
-      const made = make(found.row, { file: this.#file.name, line: found.line });
-      row = made === null ? {} : made;
+      const made = make(given, this.#placeOf(found, given));
+      row = made === undefined ? made : { ...made };
     } catch (error) {
-      if (doubt === undefined) throw error;
-      return refused(doubt);
+      if (doubt !== undefined) return refused(doubt);
+      if (error instanceof CellError)
+        return refused(error.message + (error.field === undefined ? "" : this.#columnsHint));
+      throw error;
     }
     if (row === undefined) {
       if (found.cut !== undefined)
@@ -492,7 +520,7 @@ class Import {
           at: found,
           reason: `${found.cut}; if it is complete, add a line end or set the option wholeRows`,
         };
-      else if (found.hint !== undefined)
+      else if (found.mayHideRows === true)
         this.#doubted = {
           at: found,
           reason: "is the file's only object, and the option row skips it, which would empty the table",
@@ -504,8 +532,9 @@ class Import {
     // Two functions may take different counts from one file.
     const { keyFields, fieldNames } = this.#definition;
     this.#file.load?.addValues([...keyFields, ...fieldNames].map((field) => row[field]));
+    origins.note(row);
     // Any empty field may come from a cell that a short line lacks.
-    return { ...found, row: { ...row }, cells, changes, missing: found.missing && Object.keys(row) };
+    return { ...found, row, cells, origins, missing: found.missing && new Set(Object.keys(row)) };
   }
 
   #checked(found: FileLine, values: CellValues, isCsv: boolean): CheckedLine | undefined {
@@ -522,24 +551,18 @@ class Import {
       const isPart = isCsv && this.#options.wholeRows !== true;
       const part = isPart ? { keyed: output, fields: Object.keys(found.row) } : undefined;
       const omitted = part && found.cells?.read.size ? withEmptyCell(found.cells, this.#omitted(part)) : [];
-      if (this.#definition.fieldNames.length === 0 || !this.#definition.hasInitialValues)
-        return { at, row: given, key, partition, part, omitted, load: undefined };
+      const checked = { at, row: given, key, partition, part, omitted, cells: found.cells?.cells, load: undefined };
+      if (this.#definition.fieldNames.length === 0 || !this.#definition.hasInitialValues) return checked;
       const onIgnored = (field: string): void => void this.#ignored.add(field);
       const merged = mergedCells(this.#definition, found.row, { style: this.#style, isCsv, onIgnored });
       checkDecoded(merged, found.undecoded);
-      return {
-        at,
-        row: { ...given, ...merged },
-        key,
-        partition,
-        part,
-        omitted,
-        load: this.#file.load?.mark(key, merged),
-      };
+      return { ...checked, row: { ...given, ...merged }, load: this.#file.load?.mark(key, merged) };
     } catch (error) {
       // Cells are in the wrong columns if one before them is missing.
       const hasKey = error instanceof CellError && !this.#definition.keyFields.includes(error.field ?? "");
       const cells = hasKey && found.missing === undefined ? found.row : undefined;
+      if (error instanceof CellError && error.field !== undefined && found.row[error.field] === undefined)
+        at.hint ??= this.#columnsHint;
       // A schema's own parser throws `RangeError` for an invalid date.
       return this.#refuse(at, error instanceof CellError || error instanceof RangeError ? error : ofRow(error), cells);
     }
@@ -547,7 +570,8 @@ class Import {
 
   /** The stored plain fields that a line does not determine. */
   #omitted({ keyed, fields }: RowPart): AnyRow {
-    return without(this.#held(keyed) ?? {}, [...fields, ...this.#definition.fieldNames]);
+    const given = new Set([...fields, ...this.#definition.fieldNames]);
+    return Object.fromEntries(Object.entries(this.#held(keyed) ?? {}).filter(([field]) => !given.has(field)));
   }
 
   /** The table's row with the key of `row`; undefined also if that key is invalid or its partition is not open. */
@@ -561,11 +585,11 @@ class Import {
   }
 
   /** Throws `CellError` if a cell that the line lacks would remove a stored value: the line may be broken, not empty. */
-  #checkShortLine(missing: readonly string[], { given, output }: LineValues): void {
+  #checkShortLine(missing: ReadonlySet<string>, { given, output }: LineValues): void {
     const held = this.#held(output);
     const isLost = (field: string): boolean =>
       given[field] === undefined && held?.[field] !== undefined && !isEqualValue(held[field], output[field]);
-    const lost = missing.find((field) => !this.#definition.fieldNames.includes(field) && isLost(field));
+    const lost = [...missing].find((field) => !this.#definition.fieldNames.includes(field) && isLost(field));
     if (lost === undefined) return;
     throw new CellError(
       `has too few cells, and none for the stored field ${lost}: add the cell, empty to remove the value`,
@@ -574,8 +598,8 @@ class Import {
 
   /** Throws `CellError` if a column seems to be renamed: the schema drops it, and a stored field has none. */
   #checkColumns(cells: AnyRow, { given, output, borrowed }: LineValues, isCsv: boolean): void {
-    if (this.#fields.length === 0 && borrowed.length === 0) return;
-    const ignored = Object.keys(given).filter((name) => !Object.hasOwn(output, name) && !this.#fields.includes(name));
+    if (this.#fields.size === 0 && borrowed.length === 0) return;
+    const ignored = Object.keys(given).filter((name) => !Object.hasOwn(output, name) && !this.#fields.has(name));
     if (ignored.length === 0) return;
     for (const name of ignored) if (this.#ignored.size < IGNORED_COLUMNS_MAX) this.#ignored.add(name);
     const [column, missed] =
@@ -593,7 +617,7 @@ class Import {
     isCsv: boolean,
   ): readonly [string, string] | undefined {
     if (this.#options.row !== undefined || this.#options.wholeRows === true) return undefined;
-    const absent = this.#fields.filter((field) => !Object.hasOwn(cells, field));
+    const absent = [...this.#fields].filter((field) => !Object.hasOwn(cells, field));
     const held = absent.length === 0 ? undefined : this.#held(output);
     for (const field of absent) {
       const stored = held?.[field];

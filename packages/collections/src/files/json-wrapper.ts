@@ -3,6 +3,18 @@
 /** Bounds what is noted of a file with very many members, or very long names. */
 const NOTED_MAX = 1000;
 
+/** The names under which web services report an error, such as `errors`, `error_code` or `hasError`. */
+const ERROR =
+  /(?:^|\.)(?:has_?|is_?)?(?:err|errors?|fault|exception)_?(?:code|messages?|msg|description|details?)?(?:$|\.)/i;
+
+/** Whether a member that is neither an object nor an array, with its value as JSON, says that a request has failed. */
+function isFailure(path: string, json: string): boolean {
+  const name = path.slice(path.lastIndexOf(".") + 1);
+  if (ERROR.test(path)) return !/^"?(?:|null|false|0|none|ok|success)"?$/i.test(json);
+  if (/^(?:ok|(?:is_?)?success(?:ful)?)$/i.test(name)) return /^"?(?:false|0)"?$/i.test(json);
+  return /^(?:status|status_?code|code|result)$/i.test(name) && /^"?(?:[45]\d\d"?$|err|fail)/i.test(json);
+}
+
 /** Follows the members of one object, and of the objects within it, through a text that comes in parts. */
 export class JsonWrapper {
   /** The names of its own members. */
@@ -11,6 +23,12 @@ export class JsonWrapper {
   readonly arrays: Map<string, string> = new Map();
   /** `followed`: there is more text after the object. */
   state: "open" | "closed" | "followed" = "open";
+  /** The first member that reports an error. */
+  #failure: string | undefined;
+  /** The first `message` that does not report a success. */
+  #message: string | undefined;
+  /** The text of the present member's value, until that proves to be an object or an array. */
+  #value: string | undefined;
   readonly #wanted: string | undefined;
   readonly #path: string[] = [];
   #depth = 0;
@@ -28,14 +46,26 @@ export class JsonWrapper {
     return [...this.arrays].flatMap(([path, first]) => (first === "{" ? path : []));
   }
 
-  /** The array that plainly has the rows. An empty one could empty a table, so it must be `data`. */
-  get evident(): string | undefined {
-    const [{ candidates }, data] = [this, this.arrays.get("data")];
-    if (data === "{" || (data === "]" && candidates.length === 0)) return "data";
-    const [only = ""] = candidates;
-    // The response of a failed request has an array of objects too.
-    const isBesideRows = /(?:^|\.)errors?(?:$|\.)/i.test(only) || (this.names.has("data") && !only.startsWith("data."));
-    return candidates.length === 1 && !isBesideRows ? only : undefined;
+  /** The paths of the arrays that could hold rows: those that begin with an object or an array, or are empty. */
+  get possible(): string[] {
+    return [...this.arrays].flatMap(([path, first]) => ("{[]".includes(first) && !ERROR.test(path) ? path : []));
+  }
+
+  /** The member that reports an error, or may do so. */
+  get failure(): string | undefined {
+    // A service that has put rows into `data` may describe its success in any words.
+    return this.#failure ?? (this.arrays.get("data") === "{" ? undefined : this.#message);
+  }
+
+  /** Why the rows must not be taken from the first possible array. Undefined if they may. */
+  get objection(): string | undefined {
+    const [only = "", other] = this.possible;
+    const [{ failure }, first] = [this, this.arrays.get(only)];
+    if (failure !== undefined) return `may report an error in ${JSON.stringify(failure)}`;
+    if (other !== undefined || this.arrays.size >= NOTED_MAX) return "has several arrays";
+    if (this.names.has("data") && !/^data(?:\.|$)/.test(only)) return 'has no array of objects in "data"';
+    // An empty one could empty a table.
+    return first === "{" || (first === "]" && only === "data") ? undefined : "has no array with an object";
   }
 
   /** Returns the text of the wanted array, and all line ends, so that rows keep their line numbers. */
@@ -63,8 +93,10 @@ export class JsonWrapper {
     if (char <= " ") return;
     if (array?.isNoted === false) {
       if (this.arrays.size < NOTED_MAX || array.path === this.#wanted) this.arrays.set(array.path, char);
+      if (char !== "]" && ERROR.test(array.path)) this.#failure ??= array.path;
       array.isNoted = true;
     }
+    if (this.#value !== undefined) this.#takeValue(char, this.#value);
     if (this.state !== "open") this.state = "followed";
     else if (char === '"') [this.#isInString, this.#string] = [true, char];
     else if (char === ":" && array === undefined) this.#name();
@@ -77,7 +109,19 @@ export class JsonWrapper {
     }
   }
 
+  /** Takes a character after a colon, outside a string. */
+  #takeValue(char: string, text: string): void {
+    this.#value = "{[,}".includes(char) ? undefined : text.slice(0, NOTED_MAX) + char;
+    if (char !== "," && char !== "}") return;
+    const path = this.#path.slice(0, this.#depth).join(".").slice(0, NOTED_MAX);
+    const json = text === '"' ? this.#string : text;
+    if (isFailure(path, json)) this.#failure ??= path;
+    if (/^(?:message|msg|detail)$/i.test(path) && !/^(?:null|"")$|^"(?:ok\b|success)/i.test(json))
+      this.#message ??= path;
+  }
+
   #name(): void {
+    this.#value = "";
     let name = this.#string;
     try {
       name = JSON.parse(name) as string;

@@ -5,7 +5,7 @@
 import { unescapeCell } from "./cell-escape.ts";
 import { CellReader, type Cells, CsvTrouble, type Parser, isFilled } from "./csv-cells.ts";
 import { HEAD_ROWS, type HeaderNames, columnsOf, describeHeader, findHeader, freeName } from "./csv-header.ts";
-import type { FileLine } from "./file-line.ts";
+import { type FileLine, ROW_CHARS_MAX } from "./file-line.ts";
 import { LineEnds } from "./line-ends.ts";
 
 /** What is read before it is decided how a file is written. */
@@ -19,13 +19,13 @@ export interface CsvOptions extends HeaderNames {
   readonly delimiter: string | undefined;
   /** The names for a file without a header. */
   readonly columns: readonly string[] | undefined;
-  readonly fromLine: number;
+  readonly fromLine: number | undefined;
   /** False if a cell cannot be a value of a merged field. */
   readonly suits: (field: string, cell: string) => boolean;
   /** The cell that means null. */
   readonly nullValue: string | undefined;
   /** Called before the first row, with the number of rows above the header. */
-  readonly onHeader: (delimiter: string, skipped: number) => void;
+  readonly onHeader: (delimiter: string, skipped: number, header: Cells) => void;
 }
 
 /** The rows of a text that comes in parts, in batches, as objects by the names of their columns. Throws `CsvTrouble`. */
@@ -71,8 +71,10 @@ class CsvReader {
 
   constructor(parser: Parser, sample: string, options: CsvOptions) {
     this.#options = options;
-    this.#lineEnds = new LineEnds(sample);
-    const text = new LineEnds(sample).normalise(sample, true);
+    // A cell of the first row may have line breaks of another kind.
+    const ends = sample.slice(0, SAMPLE_CHARS).replaceAll(QUOTED, "") + sample;
+    this.#lineEnds = new LineEnds(ends);
+    const text = new LineEnds(ends).normalise(sample, true);
     this.#delimiter = options.delimiter ?? TOLD.exec(text)?.[1] ?? findDelimiter(parser, text, options);
     this.#cells = new CellReader(parser, this.#delimiter);
   }
@@ -84,7 +86,7 @@ class CsvReader {
     if (this.#isFirst) text = text.replace(TOLD, "\n");
     this.#isFirst = false;
     const all = this.#cells.read(text, isLast).filter((row) => this.#isRow(row));
-    const rows = all.filter(({ line }) => line >= this.#options.fromLine);
+    const rows = all.filter(({ line }) => line >= (this.#options.fromLine ?? 1));
     this.#above += all.length - rows.length;
     const start = this.#header !== undefined || (rows.length === 0 && !isLast) ? 0 : this.#readHeader(rows);
     return rows.slice(start).map((row) => this.#toLine(row));
@@ -110,7 +112,7 @@ class CsvReader {
     for (const [index, name] of wanted === undefined ? columns.entries() : [])
       if (name === "" && index > 0) this.#unnamed.set(index, freeName(`column_${index + 1}`, taken));
     this.#quotesAll = this.#cells.quotedCells(header).every((isQuoted, index) => isQuoted || columns[index] === "");
-    onHeader(this.#delimiter, this.#above + rows.indexOf(header));
+    onHeader(this.#delimiter, this.#above + rows.indexOf(header), { line: header.line, cells: this.#columns });
     return rows.indexOf(header) + 1;
   }
 
@@ -135,7 +137,7 @@ class CsvReader {
     this.#header = { line: 0, cells: columns };
     this.#columns = columns.slice(0, columns.findLastIndex((name) => name !== "") + 1);
     this.#quotesAll = first !== undefined && this.#cells.quotedCells(first).every(Boolean);
-    onHeader(this.#delimiter, this.#above);
+    onHeader(this.#delimiter, this.#above, this.#header);
     return 0;
   }
 
@@ -167,7 +169,7 @@ class CsvReader {
           : undefined,
       row: Object.fromEntries(entries),
       quoted: marks === undefined || this.#quotesAll ? undefined : new Set(columns.filter((_, index) => marks[index])),
-      missing: isShort ? columns.slice(cells.length) : undefined,
+      missing: isShort ? new Set(columns.slice(cells.length)) : undefined,
     };
   }
 
@@ -201,7 +203,11 @@ class CsvReader {
     const stray = cells.findIndex((cell, index) => index > 0 && !isNamed(index) && cell.trim() !== "");
     if (stray < 0) return undefined;
     const where = `${JSON.stringify(cells[stray]?.slice(0, 80))} is in column ${stray + 1}, which has no name`;
-    return `${where}: name the column in the ${given === undefined ? "header" : "option columns"}, or quote the cell that contains the delimiter`;
+    const remedy =
+      given === undefined
+        ? `header, set the option fromLine if line ${this.#header?.line} is not the header`
+        : "option columns";
+    return `${where}: name the column in the ${remedy}, or quote the cell that contains the delimiter`;
   }
 }
 
@@ -220,30 +226,40 @@ function delimiterOfWidth(parser: Parser, head: string, width: number): string {
   return found.reduce((best, next) => (next.score > best.score ? next : best), { delimiter: ",", score: 0 }).delimiter;
 }
 
-/** The delimiter by which the header has the columns that are wanted, or else most of the first rows are as wide as it is. */
-function findDelimiter(parser: Parser, sample: string, known: CsvOptions): string {
+/** A quoted cell, whatever the delimiter is. It may end beyond the sample. */
+const QUOTED = /"(?<=(?:^|[,;] ?|[\t|\r\n])")[^"]*(?:""[^"]*)*(?:$|"(?= *(?:[,;\t|\r\n]|$)))/g;
+
+/** The first lines, without those within cells, which could be taken for rows with another delimiter. */
+function headOf(sample: string, fromLine: number): string {
   // If the sample ends before that line, the lines above it must do.
-  const head = (
+  const text = (
     sample
       .split("\n")
-      .slice(known.fromLine - 1)
+      .slice(fromLine - 1)
       .join("\n") || sample
-  )
-    .replace(/^\n+/, "")
-    .split("\n", SNIFFED_LINES)
-    .join("\n");
+  ).replace(/^\n+/, "");
+  const head = text.split("\n", SNIFFED_LINES).join("\n").slice(0, ROW_CHARS_MAX);
+  const isCut = head.length < text.length || sample.length >= SAMPLE_CHARS;
+  // A title may begin with a stray mark.
+  const isCell = (cell: string, at: number): boolean => cell.endsWith('"') || (isCut && at > head.indexOf("\n"));
+  return head.replaceAll(QUOTED, (cell, at: number) => (cell.includes("\n") && isCell(cell, at) ? '"text"' : cell));
+}
+
+/** The delimiter by which the header has the columns that are wanted, or else most of the first rows are as wide as it is. */
+function findDelimiter(parser: Parser, sample: string, known: CsvOptions): string {
+  const head = headOf(sample, known.fromLine ?? 1);
   if (known.columns !== undefined) return delimiterOfWidth(parser, head, known.columns.length);
   const found = DELIMITERS.map((delimiter) => {
     const rows = new CellReader(parser, delimiter).read(head, true).filter(isFilled).slice(0, HEAD_ROWS);
     const header = known.wanted && findHeader(rows, known);
-    const names = (header ?? findHeader(rows, { ...known, wanted: undefined }))?.cells ?? [];
+    const likely = header ?? findHeader(rows, { ...known, wanted: undefined });
+    const names = likely?.cells ?? [];
     const isPadded = names.length > 1 && names.slice(1).every((name) => name.startsWith(" "));
     const width = names.length;
-    const even = rows.filter(({ cells }) => cells.length === width).length;
-    return {
-      delimiter,
-      score: (header === undefined ? 0 : 1e6) + (width * even) / (rows.length || 1) - (isPadded ? 0.01 : 0),
-    };
+    const even = rows.filter(({ cells }) => cells.length === width).length / (rows.length || 1);
+    const isAtFromLine = known.fromLine !== undefined && likely === rows[0] && width > 1 && even > 0.5;
+    const rank = (header === undefined ? 0 : 2) + (isAtFromLine ? 1 : 0);
+    return { delimiter, score: 1e6 * rank + width * even - (isPadded ? 0.01 : 0) };
   });
   // The first of those that are equal.
   return found.reduce((best, next) => (next.score > best.score ? next : best)).delimiter;

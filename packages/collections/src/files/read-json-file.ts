@@ -13,7 +13,7 @@ export interface JsonOptions {
   readonly isMapped: boolean;
   readonly arrayAt: string | undefined;
   readonly keyFields: readonly string[];
-  /** Whether the only object of the file makes a row, although it lacks a key field. */
+  /** Whether the only object of the file yields a row, although it lacks a key field. */
   isRow(line: FileLine): boolean;
 }
 
@@ -33,29 +33,45 @@ export async function* readJsonFile(
       first.read(part);
       if (first.state === "followed" || first.arrays.has("")) break;
     }
-    const mayWrap = first.state !== "followed" && first.names.size > 0;
-    const path = mayWrap ? wrappedPath(first, head.join(""), options) : arrayAt;
+    const text = head.join("");
+    const sole = first.state === "followed" ? undefined : soleObject(first, text);
+    const isWrapper = sole !== undefined && !isRow(first, sole, text, options);
+    if (isWrapper && first.objection !== undefined && first.state === "closed" && text.length <= ROW_CHARS_MAX) {
+      yield [{ line: sole.line, row: undefined, trouble: refusalOf(first) }];
+      return undefined;
+    }
+    const path = isWrapper && first.objection === undefined ? first.possible[0] : arrayAt;
     const all = (async function* (): AsyncGenerator<string> {
       yield* head.splice(0);
       yield* parts;
     })();
-    if (path !== undefined) return yield* readJson(unwrap(all, path, file), file, isMapped);
-    const hint = mayWrap && first.candidates.length > 0 ? hintOf(first) : undefined;
+    if (path !== undefined) return yield* readJson(unwrap(all, path, options), file, isMapped);
     for await (const lines of readJson(all, file, isMapped))
-      yield hint === undefined ? lines : lines.map((line) => ({ ...line, hint }));
+      yield sole === undefined ? lines : lines.map((line) => ({ ...sole, ...line }));
     return undefined;
   } finally {
     await parts.return(undefined);
   }
 }
 
-/** An object that can be a row is one. */
-function wrappedPath(object: JsonWrapper, text: string, options: JsonOptions): string | undefined {
-  const path = object.evident;
-  if (path === undefined || options.keyFields.every((field) => object.names.has(field))) return undefined;
-  if (sizeTrouble(text) !== undefined) return path;
+type Sole = Omit<FileLine, "row">;
+
+/** Undefined unless a text is an object with an array that could hold rows. */
+function soleObject(object: JsonWrapper, text: string): Sole | undefined {
+  const { names, candidates, possible, objection, failure } = object;
+  if (names.size === 0 || candidates.length + possible.length === 0) return undefined;
   const line = text.slice(0, text.indexOf("{")).split(/\r\n?|\n/).length;
-  return options.isRow({ line, hint: hintOf(object), ...readJsonRow(text, options.isMapped) }) ? undefined : path;
+  const mayHideRows = candidates.length > 0 || objection === undefined || failure !== undefined;
+  return { line, hint: hintOf(object), mayHideRows };
+}
+
+function isRow(object: JsonWrapper, sole: Sole, text: string, options: JsonOptions): boolean {
+  if (options.keyFields.every((field) => object.names.has(field))) return true;
+  return sizeTrouble(text) === undefined && options.isRow({ ...sole, ...readJsonRow(text, options.isMapped) });
+}
+
+function refusalOf(object: JsonWrapper): string {
+  return `is an object that yields no row, and ${object.objection}${hintOf(object)}`;
 }
 
 function hintOf(object: JsonWrapper): string {
@@ -68,21 +84,24 @@ async function* inParts(texts: AsyncIterable<string>): AsyncGenerator<string, un
   return undefined;
 }
 
-async function* unwrap(parts: AsyncIterable<string>, path: string, file: string): AsyncGenerator<string> {
+async function* unwrap(parts: AsyncIterable<string>, path: string, options: JsonOptions): AsyncGenerator<string> {
   const wrapper = new JsonWrapper(path);
-  const broken = (reason: string): Error => invalidFile(file, undefined, reason);
+  const broken = (reason: string): Error => invalidFile(options.file, undefined, reason);
   for await (const part of parts) {
     const text = wrapper.read(part);
     if (wrapper.arrays.has("")) throw broken("is an array itself: omit the option arrayAt");
     if (wrapper.state === "followed")
       throw broken("has more text after the object with its rows: import each object separately");
+    // What follows a long array is seen only now.
+    if (options.arrayAt === undefined && wrapper.arrays.has(path) && wrapper.objection !== undefined)
+      throw broken(refusalOf(wrapper));
     yield text;
   }
   if (wrapper.state === "open") throw broken("lacks the } of its object: the file seems to be truncated");
   if (!wrapper.arrays.has(path)) throw broken(`has no array at ${JSON.stringify(path)}: ${remedy(wrapper)}`);
 }
 
-function remedy({ candidates }: JsonWrapper): string {
-  const paths = candidates.slice(0, 5).map((path) => JSON.stringify(path));
+function remedy({ possible }: JsonWrapper): string {
+  const paths = possible.slice(0, 5).map((path) => JSON.stringify(path));
   return `set the option arrayAt to ${paths.join(" or ") || "the name of an array of objects"}`;
 }
