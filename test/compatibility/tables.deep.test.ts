@@ -5,6 +5,7 @@ import { isDeepStrictEqual, promisify } from "node:util";
 import { beforeAll, expect, test } from "vitest";
 import { buildReleased } from "./lib/released.mjs";
 import { CASES } from "./tables/cases.mjs";
+import { ROW_CASES } from "./tables/row-cases.mjs";
 
 type Results = Record<string, unknown>;
 
@@ -39,6 +40,16 @@ test.for(["d1668e8", "0.2.0"])("a member of %s reads a file once that two newer 
   const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 60_000 });
   const rows = (visits: number): unknown[] => Array.from({ length: 3 }, () => ({ id: "home", visits, steps: ["a"] }));
   expect(JSON.parse(stdout)).toEqual({ loaded: rows(5), reset: rows(0) });
+});
+
+test.for(["0.4.0", "0.5.0", "checkout"])("programs with row that were right store their rows on %s", async (build) => {
+  const root = build === "checkout" ? CHECKOUT : await buildReleased(build);
+  const results = await run<{ v: unknown }[] | string>("cases", root, "--row");
+  for (const [name, { right, meant }] of Object.entries<{ right: string[]; meant: unknown[] }>(ROW_CASES)) {
+    const rows = results[name];
+    const values = Array.isArray(rows) ? rows.map(({ v }) => v) : rows;
+    expect.soft(isDeepStrictEqual(values, meant), name).toBe(build === "checkout" || right.includes(build));
+  }
 });
 
 interface Imported {

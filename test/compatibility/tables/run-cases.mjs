@@ -1,8 +1,9 @@
 // Runs the cases on a built checkout, and prints the stored rows of each, or "refused", as JSON.
-//   node run-cases.mjs BUILT_CHECKOUT [--former]
+//   node run-cases.mjs BUILT_CHECKOUT [--former | --row]
 import { setImmediate } from "node:timers/promises";
 import { CASES } from "./cases.mjs";
 import { entryOf } from "./entry.mjs";
+import { ROW_CASES } from "./row-cases.mjs";
 
 const [root, flag] = process.argv.slice(2);
 const { createNode, list, pnCounter } = await entryOf(root, ".");
@@ -32,12 +33,13 @@ async function storedRows({ run, former = {} }) {
   }
 }
 
+const cases = flag === "--row" ? ROW_CASES : CASES;
 const results = {};
 let running;
 // It would end a program, as it does on 0.2.0 where a schema throws for a stored row.
 process.on("unhandledRejection", () => (results[running] = "crashed"));
-for (running of Object.keys(CASES)) {
-  const rows = await storedRows(CASES[running]);
+for (running of Object.keys(cases)) {
+  const rows = await storedRows(cases[running]);
   // Rejections are reported in a later turn.
   await setImmediate();
   results[running] ??= rows;
