@@ -258,4 +258,5 @@ export { keepBodies, readAgain } from "./websocket/read-again.ts";
 export { checkServer, divert, loopbackHosts } from "./websocket/shared-server.ts";
 export { writeFramed } from "./websocket/write-framed.ts";
 export { STALLED_MS } from "./member/drain.ts";
+export { contentRules } from "./replica/content-rules.ts";
 export { isStoredCopying } from "./member/stored-members.ts";

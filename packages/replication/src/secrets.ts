@@ -7,6 +7,7 @@ export const NODE_SECRETS = [
   "first-copy",
   "former-states",
   "identity",
+  "imports",
   "known-members",
   "levels",
   "lineage",

@@ -8,6 +8,7 @@ import {
   type SupersededState,
   StorageError,
   encodeGroupId,
+  type ImportMarks,
 } from "@coppice/storage";
 import {
   type KeptRecord,
@@ -15,6 +16,7 @@ import {
   decodeSuperseded,
   supersededKey,
   SUPERSEDED_SPACE,
+  fleetMarks,
 } from "@coppice/storage/fleet";
 import { SUPERSEDED } from "./committer.ts";
 
@@ -41,6 +43,10 @@ export class FleetStore implements GroupStorage {
 
   constructor(journal: SharedJournal) {
     this.journal = this.#handle = journal;
+  }
+
+  get marks(): ImportMarks {
+    return fleetMarks(this.journal);
   }
 
   durability(): { readonly durable: boolean; readonly sync: boolean } {

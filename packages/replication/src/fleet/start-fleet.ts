@@ -1,6 +1,6 @@
 // `createNode` with the option `fleet`.
 import { createGroupStore } from "@coppice/storage";
-import type { SharedJournal } from "@coppice/storage/fleet";
+import { IMPORT_KIND, type SharedJournal } from "@coppice/storage/fleet";
 import type { Access } from "../access/access-options.ts";
 import { bytesToHex, randomBytes } from "../bytes.ts";
 import { MemberInquiries } from "../member/member-inquiries.ts";
@@ -59,6 +59,7 @@ export async function startFleetNode(
       services.fleet = fleet;
       checks.push(...dependsOn.map((id) => fleet.require(id)));
       fleet.onInterrupted(renew);
+      fleet.onKept(IMPORT_KIND, () => services.health.imports.load());
       const node = new FleetNode(services, new MemberInquiries(services), fleet.committer);
       // By the first login, the application has opened its groups of permissions.
       let isReviewed = false;

@@ -28,8 +28,9 @@ export interface Condition {
   /**
    * Only for `damaged`. `lost`: writes or whole groups may be gone. `incomplete`: groups lack a part of their data.
    * `unreadable`: groups cannot be loaded. `unread`: the storage failed to read groups, and may succeed later.
+   * `unfinished`: a restore or import has not finished.
    */
-  readonly damage?: "lost" | "incomplete" | "unreadable" | "unread";
+  readonly damage?: "lost" | "incomplete" | "unreadable" | "unread" | "unfinished";
   /** A description for people. Its wording may change. */
   readonly message: string;
   /** Whether requests should go to another node meanwhile. */

@@ -1,4 +1,5 @@
 // The one list of what is wrong with a node. Readiness, metrics, commands and the dashboard only present it.
+import type { GroupStorage } from "@coppice/storage";
 import type { MemberProtocol } from "../core/member-protocol.ts";
 import type { Driver } from "../node/driver.ts";
 import type { PeerId } from "../transport.ts";
@@ -7,6 +8,7 @@ import type { Fleet } from "./fleet.ts";
 import { groupConditions } from "./group-conditions.ts";
 import { Losses } from "./losses.ts";
 import type { StoredMembers } from "./stored-members.ts";
+import { UnfinishedImports } from "./unfinished-imports.ts";
 
 const REVIEW_MS = 1000;
 const PROBE_MS_MAX = 5000;
@@ -24,6 +26,7 @@ export interface MissingMember {
 /** The part of `NodeServices` that this class reads. */
 interface HealthEnvironment {
   readonly role: { readonly driver: Driver };
+  readonly storage: GroupStorage;
   readonly members: MemberProtocol;
   readonly fleet?: Fleet | undefined;
   readonly stored: StoredMembers | undefined;
@@ -31,6 +34,7 @@ interface HealthEnvironment {
 
 export class NodeHealth {
   readonly losses: Losses;
+  readonly imports: UnfinishedImports;
   readonly lagWatches: Set<LagWatch> = new Set();
   readonly #services: HealthEnvironment;
   readonly #driver: Driver;
@@ -42,11 +46,13 @@ export class NodeHealth {
   constructor(services: HealthEnvironment) {
     this.#services = services;
     this.#driver = services.role.driver;
+    this.imports = new UnfinishedImports(this.#services.storage);
     this.losses = new Losses(this.#driver, services.members.membership, () => this.#missing().map(({ peer }) => peer));
   }
 
   /** Call it before the first link, so that a loss of this start has only the earlier members as witnesses. */
   async start(): Promise<void> {
+    await this.imports.load();
     await this.losses.review();
     const timer = setInterval(() => {
       void this.losses.review();
@@ -87,6 +93,7 @@ export class NodeHealth {
         blocksReadiness: refusal !== undefined,
       };
     }
+    yield* this.imports.conditions();
     if (copying !== undefined) yield blocking("copying", copying);
   }
 

@@ -75,16 +75,18 @@ export class Node extends BaseNode {
   }
 
   /**
-   * Accepts the losses that were found so far, so that {@link conditions} omits the damage `lost` and `incomplete` (*preview*).
-   * Peers still supply what they have. Rejects with the storage's error, `CLOSED`, the signal's reason, or `INVALID_OPTIONS` in a fleet.
+   * Accepts the losses that were found so far, so that {@link conditions} omits the damage `lost`, `incomplete` and `unfinished`
+   * (*preview*). Peers still supply what they have. Rejects with the storage's error, `CLOSED`, the signal's reason, or
+   * `INVALID_OPTIONS` in a fleet that has no unfinished import.
    */
   async acknowledgeLoss(options: SignalOptions = {}): Promise<void> {
     this.#driver.checkOpen();
     const signal = checkSignal("acknowledgeLoss", options);
     checkAborted(signal);
-    if (this.#services.fleet !== undefined)
-      throw invalid("a fleet cannot acknowledge a loss: restore or delete the damaged groups");
-    await abortable(this.#services.health.losses.acknowledge(signal), signal);
+    const { fleet, health } = this.#services;
+    const wasUnfinished = await abortable(health.imports.accept(), signal);
+    if (fleet === undefined) await abortable(health.losses.acknowledge(signal), signal);
+    else if (!wasUnfinished) throw invalid("a fleet cannot acknowledge a loss: restore or delete the damaged groups");
   }
 
   /**

@@ -113,10 +113,16 @@ async function* countBlocks(
 }
 
 async function lackOf(data: string, storage: string | undefined): Promise<Lack | undefined> {
-  const { recordedLosses, lacksFirstCopy } = await import("../daemon/offline.ts");
+  const { recordedLosses, lacksFirstCopy, hasUnfinishedImport } = await import("../daemon/offline.ts");
+  if (await hasUnfinishedImport(data, storage)) return await unfinished();
   if (await lacksFirstCopy(data, storage)) return FIRST_COPY;
   const [damage] = await recordedLosses(data, storage);
   return lackAfter(damage, "repair");
+}
+
+async function unfinished(): Promise<Lack> {
+  const { UNFINISHED_IMPORT } = await import("@coppice/storage");
+  return { code: "NOT_READY", message: `is no complete backup, because ${UNFINISHED_IMPORT}` };
 }
 
 function lackAfter(loss: string | undefined, command: string): Lack | undefined {
@@ -136,7 +142,9 @@ async function exported(
   const { data, storage, fleet, url, prefix } = options;
   const selection = prefix === undefined ? {} : { prefix: parseGroupPrefix(prefix) };
   if (fleet !== undefined) {
-    return { chunks: (await import("../daemon/fleet-transfer.ts")).exportFleet(fleet, { signal, ...selection }) };
+    const { exportFleet, hasUnfinishedImport } = await import("../daemon/fleet-transfer.ts");
+    const lack = (await hasUnfinishedImport(fleet)) ? await unfinished() : undefined;
+    return { chunks: exportFleet(fleet, { signal, ...selection }), lack };
   }
   if (
     data !== undefined &&
@@ -150,12 +158,15 @@ async function exported(
   }
   const client = await connect(options);
   const { groups } = await client.request<{ readonly groups: number }>("GET", "/v1/status");
-  const loss = (await readConditions(client))?.find(({ damage }) => damage === "lost");
+  const conditions = (await readConditions(client)) ?? [];
+  const lack = conditions.some(({ damage }) => damage === "unfinished")
+    ? await unfinished()
+    : lackAfter(conditions.find(({ damage }) => damage === "lost")?.message, "doctor");
   const query = new URLSearchParams({ history: String(history), ...(prefix === undefined ? {} : { prefix }) });
   const { body, headers } = await client.stream(`/v1/export?${query.toString()}`);
   return {
     chunks: unlessLost(body),
-    lack: headers.get("first-copy") !== null ? FIRST_COPY : lackAfter(loss?.message, "doctor"),
+    lack: headers.get("first-copy") !== null ? FIRST_COPY : lack,
     ...(prefix === undefined && { total: groups }),
   };
 }

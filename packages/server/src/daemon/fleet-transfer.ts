@@ -1,5 +1,6 @@
 // What commands do with the database of a fleet, whose servers may run meanwhile: export, import and check.
 import { digestOf } from "@coppice/replication";
+import { contentRules } from "@coppice/replication/internal";
 import {
   type CheckOptions,
   type CheckReport,
@@ -9,7 +10,7 @@ import {
   exportGroups,
   importGroups,
 } from "@coppice/storage";
-import { type SharedJournal, checkFleet, fleetGroups } from "@coppice/storage/fleet";
+import { type SharedJournal, checkFleet, fleetGroups, fleetMarks } from "@coppice/storage/fleet";
 import { postgresFleet } from "@coppice/storage/postgres";
 
 interface FleetImportOptions extends Omit<ImportOptions, "overwrite" | "renew"> {
@@ -40,7 +41,15 @@ export async function importFleet(
   await using fleet = await openFleet(address, true);
   const replacing = overwrite ? { overwrite: { digest: digestOf } } : {};
   const renewing = renew ? { renew: { digest: digestOf } } : {};
-  return await importGroups(fleetGroups(fleet.journal, digestOf), chunks, { ...options, ...replacing, ...renewing });
+  // Servers may write meanwhile, and a joined group would replace their writes.
+  const contents = { ...contentRules([]), join: undefined };
+  const settings = { ...options, ...replacing, ...renewing, contents };
+  return await importGroups(fleetGroups(fleet.journal, digestOf), chunks, settings);
+}
+
+export async function hasUnfinishedImport(address: string): Promise<boolean> {
+  await using fleet = await openFleet(address);
+  return (await fleetMarks(fleet.journal).list()).length > 0;
 }
 
 export async function checkFleetAt(address: string, options: CheckOptions): Promise<CheckReport> {

@@ -10,16 +10,18 @@ import {
   type StorageBackend,
   StorageError,
   type TransferProgress,
+  UNFINISHED_IMPORT,
   checkStorage,
   domainOf,
   exportGroups,
   formatGroupId,
   importGroups,
+  importMarks,
   repairStorage,
 } from "@coppice/storage";
 import { openStorage } from "@coppice/storage/registry";
 import { digestOf } from "@coppice/replication";
-import { isStoredCopying } from "@coppice/replication/internal";
+import { isStoredCopying, contentRules } from "@coppice/replication/internal";
 import { resolve } from "node:path";
 import { damageText } from "../damage-text.ts";
 import { ServerError } from "../error.ts";
@@ -44,6 +46,7 @@ import {
 } from "./layout.ts";
 import { missingStorage, otherEngine } from "./placement-errors.ts";
 import { UNKNOWN_SCHEME, storedLayout } from "./stored-layout.ts";
+import { availableTypes } from "./types.ts";
 import { isUnused } from "./unused-domains.ts";
 
 interface StorageOption {
@@ -113,6 +116,7 @@ export async function listDirectory(data: string): Promise<StoredReport> {
     }
     const damage = storage.foundDamage().map(damageText);
     const losses = storage.lossRecords().flatMap((record) => record.losses.reasons);
+    if ((await importMarks(storage).list()).length > 0) losses.unshift(UNFINISHED_IMPORT);
     const byName = [...domains].toSorted(([left], [right]) => (left < right ? -1 : 1));
     return {
       groups,
@@ -211,6 +215,11 @@ export async function recordedLosses(data: string, uri: string | undefined): Pro
   return storage.lossRecords().flatMap(({ losses }) => losses.reasons);
 }
 
+export async function hasUnfinishedImport(data: string, uri: string | undefined): Promise<boolean> {
+  await using storage = await openExisting(data, uri);
+  return (await importMarks(storage).list()).length > 0;
+}
+
 /** The groups as one portable stream; a backup has their histories, too. */
 export async function* exportDirectory(
   data: string,
@@ -236,7 +245,10 @@ export async function importDirectory(
     const { overwrite = false, renew = false, ...rest } = options;
     const replacing = overwrite ? { overwrite: { digest: digestOf } } : {};
     const renewing = renew ? { renew: { digest: digestOf } } : {};
-    return await importGroups(storage, chunks, { ...rest, ...replacing, ...renewing });
+    // The libraries of documents take a second to load, and only a repeat needs them.
+    const isRepeat = (await importMarks(storage).list()).length > 0;
+    const contents = contentRules(isRepeat ? await availableTypes() : []);
+    return await importGroups(storage, chunks, { ...rest, ...replacing, ...renewing, contents });
   } finally {
     await storage.close();
   }
@@ -244,6 +256,8 @@ export async function importDirectory(
 
 function addReports(sum: CheckReport, report: CheckReport): CheckReport {
   return {
+    ...sum,
+    ...report,
     groups: sum.groups + report.groups,
     records: sum.records + report.records,
     bytes: sum.bytes + report.bytes,

@@ -18,6 +18,7 @@ export const REMEDIES: Remedies = {
   stuck: 'Run "coppice verify", and search the logs of both nodes for STUCK and TYPE_CONFLICT.',
   lost: LOSS,
   incomplete: LOSS,
+  unfinished: "Unless it is still running, repeat it with a complete file. Stop a node that is not in a fleet first.",
   unreadable:
     'Stop the node, and run "coppice check", then "coppice repair" if it finds damage. If a newer version wrote the groups, upgrade.',
   unread: 'Check the disk or the database, then run "coppice recover" to read the groups again.',

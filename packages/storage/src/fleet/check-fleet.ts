@@ -3,6 +3,7 @@ import { decodeGroupKey, formatGroupId } from "../group-id.ts";
 import type { CheckOptions, CheckReport, Finding } from "../maintenance/check.ts";
 import { corruption } from "../store/group-reader.ts";
 import { READ_GROUPS } from "./fleet-groups.ts";
+import { fleetMarks } from "./fleet-marks.ts";
 import { rowPages } from "./pages.ts";
 import type { SharedGroup, SharedJournal } from "./shared-journal.ts";
 import { decodeSharedEntry, decodeSharedSnapshot } from "./shared-records.ts";
@@ -45,5 +46,5 @@ export async function checkFleet(journal: SharedJournal, options: CheckOptions =
     }
     options.onProgress?.({ groups: report.groups, records: report.records, bytes: report.bytes });
   }
-  return report;
+  return (await fleetMarks(journal).list()).length > 0 ? { ...report, hasUnfinishedImport: true } : report;
 }

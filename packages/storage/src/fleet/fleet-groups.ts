@@ -8,6 +8,7 @@ import { corruption } from "../store/group-reader.ts";
 import type { Digest, GroupCommit, GroupMeta, GroupSnapshot, StoredGroup } from "../store/storage-types.ts";
 import type { ExportSource } from "../transfer/export-contents.ts";
 import type { ImportTarget } from "../transfer/import.ts";
+import { fleetMarks } from "./fleet-marks.ts";
 import { rowPages } from "./pages.ts";
 import type { SharedGroup, SharedJournal, SharedPart } from "./shared-journal.ts";
 import { decodeSharedEntry, decodeSharedSnapshot, encodeSharedEntry, encodeSharedSnapshot } from "./shared-records.ts";
@@ -42,6 +43,7 @@ export function fleetGroups(journal: SharedJournal, digestOf: DigestOf): ExportS
     },
     commit: async (commit) => await appends.add(await partOf(commit)),
     sync: async () => {},
+    marks: fleetMarks(journal),
   };
 }
 

@@ -8,5 +8,6 @@ export { EraEnded, StatementFailed } from "./failures.ts";
 export { Interest } from "./interest.ts";
 export { checkFleet } from "./check-fleet.ts";
 export { fleetGroups } from "./fleet-groups.ts";
+export { IMPORT_KIND, fleetMarks } from "./fleet-marks.ts";
 export { allKept, countSharedGroups } from "./pages.ts";
 export { CredentialRecords } from "./credential-records.ts";

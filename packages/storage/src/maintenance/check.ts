@@ -38,6 +38,7 @@ import {
 } from "../store/formats/store-keys.ts";
 import { decodeSuperseded } from "../store/formats/superseded.ts";
 import { nextTurn } from "../waiting.ts";
+import { importMarks } from "../transfer/import-marks.ts";
 
 /** Something that a check found. */
 export interface Finding {
@@ -73,6 +74,8 @@ export interface CheckReport extends CheckProgress {
   readonly damaged: number;
   /** The first 10 000 of them. */
   readonly findings: readonly Finding[];
+  /** True if a restore or import has not finished, and otherwise absent. */
+  readonly hasUnfinishedImport?: boolean;
 }
 
 export interface CheckOptions {
@@ -111,7 +114,8 @@ const FINDINGS_MAX = 10_000;
  */
 export async function checkStorage(backend: StorageBackend, options: CheckOptions = {}): Promise<CheckReport> {
   checkOptions("checkStorage", options, ["onProgress", "signal"]);
-  return reportOf(await findAll(backend, options));
+  const report = reportOf(await findAll(backend, options));
+  return (await importMarks(backend).list()).length > 0 ? { ...report, hasUnfinishedImport: true } : report;
 }
 
 /** The same with every finding, however many there are. */

@@ -2,6 +2,7 @@
 import type { LossRecord } from "./loss-record.ts";
 import type { Actor, HybridTime, VersionVector } from "@coppice/crdt";
 import type { GroupId } from "../group-id.ts";
+import type { ImportMarks } from "../transfer/import-marks.ts";
 
 /** Two unsigned 32-bit lanes that stand for a group's version vector, type and epoch. */
 export type Digest = readonly [number, number];
@@ -237,6 +238,8 @@ export interface GroupStorage extends AsyncDisposable {
   foundDamage?(): readonly Damage[];
   /** @internal One for each open backend. */
   lossRecords?(): readonly LossRecord[];
+  /** @internal For a storage that does not keep these in a secret. */
+  readonly marks?: ImportMarks;
   /** @internal Sets a listener that stands in for a missing option `onDamage`. A node calls this before `open`. */
   reportDamageTo?(listener: (damage: Damage) => void): void;
   /** Opens the backends, takes their writer locks (`LOCKED` when another process holds one). */

@@ -25,6 +25,11 @@ export class EpochClock {
     this.#seconds = seconds <= SECONDS_MAX ? seconds : Number.NEGATIVE_INFINITY;
   }
 
+  /** No chosen epoch is lower. */
+  get least(): number {
+    return Math.max(0, this.#seconds);
+  }
+
   /**
    * An epoch above `known` with the parity of `like`, which says whether a group is deleted. That of a living group is 1
    * modulo 4, and a tombstone follows such a number, so that no restore passes for a single deletion.

@@ -3,9 +3,11 @@ import { equals } from "uint8arrays/equals";
 import { checkOptions } from "../check-options.ts";
 import { PAGE_BYTES } from "../backend.ts";
 import { StorageError, throwIfAborted } from "../error.ts";
+import { type ContentRules, reconcile } from "./changed-groups.ts";
 import { EpochClock } from "./epoch-clock.ts";
 import { readBlocks, type TransferProgress } from "./export.ts";
 import { type Block, HEADER_BYTES } from "./export-format.ts";
+import { ImportAttempt, type MarkedTarget } from "./import-attempt.ts";
 import { withNewerEmptied } from "./newer-groups.ts";
 import { decodeGroupKey, encodeGroupPrefix, formatGroupId, type GroupId } from "../group-id.ts";
 import type { CatalogueRow, Digest, GroupCommit, GroupMeta, GroupStorage } from "../store/storage-types.ts";
@@ -13,8 +15,7 @@ import { unpackBody } from "../store/formats/packed-body.ts";
 import { untilAborted } from "../until-aborted.ts";
 
 /** What an import needs of a storage. */
-export type ImportTarget = Pick<GroupStorage, "row" | "load" | "commit" | "sync"> &
-  Partial<Pick<GroupStorage, "loadGroups">>;
+export type ImportTarget = Pick<GroupStorage, "row" | "load" | "commit" | "sync"> & MarkedTarget;
 
 export interface ImportOptions {
   /** Only groups that match (see `encodeGroupPrefix`). */
@@ -44,6 +45,8 @@ export interface ImportOptions {
    * on another node. Default `Date.now`.
    */
   readonly now?: () => number;
+  /** @internal Lets a repeat continue after a node has run on the storage. */
+  readonly contents?: ContentRules;
   /** Called periodically with the progress. */
   readonly onProgress?: (progress: TransferProgress) => void;
   /** Aborts the call, which then rejects with `ABORTED`. */
@@ -69,6 +72,7 @@ export interface ImportReport extends TransferProgress {
 /** One call of `importGroups`. */
 interface Importing extends ImportOptions {
   readonly clock: EpochClock;
+  readonly attempt: ImportAttempt;
 }
 
 /** Groups that are looked up, and then written, together: one by one, each would wait for the storage twice. */
@@ -77,8 +81,9 @@ const TOGETHER_MAX = 500;
 /**
  * Writes an export into a storage, and syncs at the end. Identical groups are skipped, so an interrupted import can be
  * run again. Fails with `EXISTS` at the first group with other content, unless an option allows that, and with
- * `CORRUPT` at the first damaged block. Earlier groups stay imported. An import that starts new epochs takes up to five
- * seconds, until the clock has passed them.
+ * `CORRUPT` at the first damaged block. Earlier groups stay imported, and a node on the storage is not ready until the
+ * import is repeated or its result is accepted. An import that starts new epochs takes up to five seconds, until the clock
+ * has passed them.
  */
 export async function importGroups(
   storage: ImportTarget,
@@ -86,18 +91,23 @@ export async function importGroups(
   options: ImportOptions = {},
 ): Promise<ImportReport> {
   const names = ["prefix", "overwrite", "renew", "emptyNewer", "skipExisting", "now", "onProgress", "signal"];
-  checkOptions("importGroups", options, names);
+  const { contents: _, ...named } = options;
+  checkOptions("importGroups", named, names);
   const { signal, onProgress, now = Date.now } = options;
   const clock = new EpochClock(now);
+  const attempt = new ImportAttempt(storage, options.prefix, clock.least);
+  await attempt.open();
   const report = { groups: 0, bytes: HEADER_BYTES, imported: 0, deleted: 0, present: 0, skipped: 0, overwritten: 0 };
   const blocks = selected(readBlocks(untilAborted(chunks, signal)), options.prefix, (bytes) => (report.bytes += bytes));
   for await (const group of together(completed(blocks, storage, options))) {
     throwIfAborted(signal);
-    for (const outcome of await importBlocks(storage, group, { ...options, clock })) report[outcome]++;
+    for (const { key } of group) attempt.read(key);
+    for (const outcome of await importBlocks(storage, group, { ...options, clock, attempt })) report[outcome]++;
     report.groups += group.length;
     onProgress?.({ groups: report.groups, bytes: report.bytes });
   }
   await storage.sync();
+  await attempt.finish();
   await clock.passed(signal);
   return clock.ahead === 0 ? report : { ...report, aheadOfClock: clock.ahead };
 }
@@ -174,6 +184,7 @@ async function importBlocks(
     if (plan.status === "rejected") break;
     accepted.push(plan.value);
   }
+  if (accepted.some(({ commit }) => commit !== undefined)) await options.attempt.mark();
   const commits = await Promise.allSettled(accepted.map(({ commit }) => commitGroup(storage, commit)));
   for (const result of [...commits, ...plans]) if (result.status === "rejected") throw result.reason;
   return accepted.map(({ outcome }) => outcome);
@@ -185,11 +196,12 @@ async function planBlock(storage: ImportTarget, block: GroupBlock, options: Impo
   const meta: GroupMeta = { ...block.meta, id };
   // A renewed tombstone deletes what peers have created since, which needs `overwrite`.
   const isRenewed = options.renew !== undefined && (block.kind === "group" || options.overwrite !== undefined);
-  if (isRenewed) return await planRenewal(block, meta, stored, options);
+  if (isRenewed) return await planRenewal(storage, block, meta, stored, options);
   if (stored !== undefined && (await isAlike(storage, stored, block))) return { outcome: "present" };
   const isThere = stored !== undefined && isLiving(stored.epoch);
   const isNewer = stored === undefined || stored.epoch < meta.epoch;
-  if (options.overwrite === undefined && (isThere || !isNewer)) return refuse(id, isThere, options);
+  if (options.overwrite === undefined && (isThere || !isNewer))
+    return await planConflict(storage, block, stored, options);
   const placed = isNewer ? meta : inEpoch(options.clock.after(stored.epoch, meta.epoch), meta, options.overwrite);
   const commit = await commitOf(block, placed);
   if (block.kind === "deleted") return { outcome: "deleted", commit };
@@ -205,21 +217,37 @@ function inEpoch(epoch: number, meta: GroupMeta, renewal: ImportOptions["overwri
   return { ...renewed, digest: renewal?.digest(renewed) ?? meta.digest };
 }
 
-function refuse(id: GroupId, isThere: boolean, options: ImportOptions): Plan {
-  if (options.skipExisting === true) return { outcome: "skipped" };
-  const reason = isThere ? "is already stored with other content" : "was deleted since";
+/** For a group that is stored with other content, and is not to be overwritten. */
+async function planConflict(
+  storage: ImportTarget,
+  block: GroupBlock,
+  { id, epoch }: CatalogueRow,
+  { skipExisting, attempt, contents, renew }: Importing,
+): Promise<Plan> {
+  if (skipExisting === true) return { outcome: "skipped" };
+  const [mark, isRenewed] = [attempt.repeatedFor(block.key), renew !== undefined];
+  // The group was deleted or created after the first attempt, which is later than anything in the file.
+  if (mark?.wasEmpty === true && !isRenewed && (block.kind === "deleted" || epoch > block.meta.epoch))
+    return { outcome: "skipped" };
+  if (mark !== undefined && contents !== undefined && block.kind === "group") {
+    const stored = await storage.load(id);
+    const commit = stored && (await reconcile(stored, block, { mark, contents, isRenewed }));
+    if (commit !== undefined) return commit === "present" ? { outcome: commit } : { outcome: "imported", commit };
+  }
+  const reason = isLiving(epoch) ? "is already stored with other content" : "was deleted since";
   const advice = "overwrite existing groups, or skip existing ones";
   throw new StorageError("EXISTS", `${formatGroupId(id)} ${reason}: ${advice}`);
 }
 
 async function planRenewal(
+  storage: ImportTarget,
   block: GroupBlock,
   meta: GroupMeta,
   stored: CatalogueRow | undefined,
   options: Importing,
 ): Promise<Plan> {
   const isThere = stored !== undefined && isLiving(stored.epoch);
-  if (isThere && options.overwrite === undefined) return refuse(meta.id, isThere, options);
+  if (isThere && options.overwrite === undefined) return await planConflict(storage, block, stored, options);
   const last = Math.max(meta.epoch, stored?.epoch ?? 0);
   const commit = await commitOf(block, inEpoch(options.clock.after(last, meta.epoch), meta, options.renew));
   if (block.kind === "deleted") return { outcome: "deleted", commit };

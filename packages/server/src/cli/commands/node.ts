@@ -284,11 +284,17 @@ function recoverCommand(program: Command, { streams }: CliContext): void {
       return;
     }
     const client = await connect(options);
+    const acknowledge = (): Promise<unknown> => client.request("POST", "/v1/loss-acknowledgements", {});
+    // No server of a fleet loads all groups.
+    if (options.acknowledgeLoss === true && (await client.request<StatusBody>("GET", "/v1/status")).fleet) {
+      await acknowledge();
+      return streams.out(options.json === true ? jsonLine({}) : "accepted the unfinished import\n");
+    }
     const report = await withProgress(streams, options, ["recovering", "groups"], ({ tell }) =>
       client.work<RecoveryBody>("/v1/recoveries", { dryRun }, tell),
     );
     streams.out(options.json === true ? jsonLine(report) : describe(report));
-    if (options.acknowledgeLoss === true) await client.request("POST", "/v1/loss-acknowledgements", {});
+    if (options.acknowledgeLoss === true) await acknowledge();
     if (report.failed.length > 0) {
       throw new CliError(
         EXIT.unavailable,
@@ -333,7 +339,7 @@ function verifyCommand(program: Command, { streams }: CliContext): void {
     if (reachedNone) throw unhealthy('nothing was compared, because no other member responded; see "coppice members"');
     // Damage of other groups says nothing about the one that was asked for.
     const isRelevant = ({ damage, groups: ids }: Condition): boolean =>
-      strict || group === undefined || damage === "lost" || ids?.includes(group) === true;
+      strict || group === undefined || damage === "lost" || damage === "unfinished" || ids?.includes(group) === true;
     checkConditions((await readConditions(client))?.filter(isRelevant), strict);
     if (strict && unlinked.length > 0) throw unhealthy(`not compared with ${unlinked.join(", ")}`);
     if (strict && groups + unfetched > equal)

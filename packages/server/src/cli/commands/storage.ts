@@ -51,7 +51,7 @@ function checkCommand(program: Command, { streams }: CliContext): void {
     .summary("check a data directory whose node is stopped")
     .description(
       "Verifies the checksums, journals and snapshots of a data directory whose node is stopped. Changes " +
-        "nothing. Exits with status 8 if it finds damage.",
+        "nothing. Exits with status 8 if it finds damage, or a restore that has not finished.",
     )
     .addHelpText("after", "\nExample:\n  $ coppice check --data ./a");
   withFleet(withStorage(offline(command))).action(async (options: CheckOptions) => {
@@ -76,6 +76,8 @@ function checkCommand(program: Command, { streams }: CliContext): void {
         `${subjectOf(options)} has damaged records; see "coppice repair"`,
       );
     }
+    if (report.hasUnfinishedImport === true)
+      throw new CliError(EXIT.unavailable, "NOT_READY", (await import("@coppice/storage")).UNFINISHED_IMPORT);
   });
 }
 

@@ -146,6 +146,8 @@ export class BackupSchedule implements Backups, AsyncDisposable {
         "NOT_READY",
         "this member's first copy is incomplete; wait until it is ready, or back up another member",
       );
+    const unfinished = node.conditions().find(({ damage }) => damage === "unfinished");
+    if (unfinished !== undefined) throw new ServerError("NOT_READY", unfinished.message);
     const location = await backupLocation(this.#options.to);
     await removeDrafts(location, node.id, signal);
     // Without histories, which reach back only minutes and can double the size.
