@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { createNode } from "@coppice/replication";
 import { expect, it } from "vitest";
+import { z } from "zod";
 import { seeds } from "../../../../scripts/turns.mjs";
 import { defineTable, importRows, openTable } from "../index.ts";
 import { type Row, randomImport } from "./random-imports.test-support.ts";
@@ -46,4 +47,13 @@ it("a table comes back equal or is refused, and a refused replace changes nothin
 
 it("so do many tables", { tags: "deep" }, async () => {
   for (const seed of seeds(Number(process.env["IMPORTS"] ?? 500)).slice(QUICK)) await check(seed);
+});
+
+// The generator leaves this case out. Releases read a file whose dates all have the month first by the same evidence.
+it.fails("a date in a text column does not decide the order of a coerced date", async () => {
+  await using node = await createNode({});
+  const schema = z.object({ id: z.string(), due: z.coerce.date(), note: z.string() });
+  const table = await openTable(node, defineTable({ name: "items", key: "id", schema }));
+  const file = new TextEncoder().encode("id,due,note\na,01/02/2026,12/25/2026\n");
+  await expect(importRows(table, [file], { format: "csv" })).rejects.toThrow("order of day and month");
 });

@@ -30,7 +30,7 @@ interface Lack {
 const FIRST_COPY: Lack = {
   code: "NOT_READY",
   message:
-    "lacks groups, because this member's first copy is incomplete; wait until it is ready, or use another member",
+    "may lack groups, because this member's first copy is incomplete; wait until it is ready, or use another member",
 };
 
 /** Writes groups into a file and says what it wrote; a backup has their histories, too. */
