@@ -40,8 +40,10 @@ async function write(node: Node, model: Model, name: string, amount: number): Pr
 
 async function expectModel(node: Node, model: Model): Promise<void> {
   for (const [name, amounts] of model) {
-    if (isCounter(name)) expect((await node.open([name], pnCounter)).value()).toBe(amounts.reduce((a, b) => a + b));
-    else expect(new Set(Object.values((await node.open([name], map)).value()))).toEqual(new Set(amounts));
+    const [value, meant] = isCounter(name)
+      ? [(await node.open([name], pnCounter)).value(), amounts.reduce((a, b) => a + b)]
+      : [new Set(Object.values((await node.open([name], map)).value())), new Set(amounts)];
+    expect(value).toEqual(meant);
   }
 }
 
@@ -97,7 +99,8 @@ async function check(seed: number): Promise<void> {
       code: "CORRUPT",
     });
     await target.open();
-    const { records, hasUnfinishedImport = false } = await checkStorage(target).finally(() => target.close());
+    const { records, hasUnfinishedImport = false } = await checkStorage(target);
+    await target.close();
     expect(hasUnfinishedImport).toBe(records > 0);
     if (!hasUnfinishedImport) continue;
     await using node = await createNode({ types, storage: target });
@@ -143,7 +146,7 @@ async function files(amount = 1): Promise<{ whole: Uint8Array; half: Uint8Array;
 
 it("neither another file nor a part of the same one ends the report, but an operator does", async () => {
   const [{ whole, half, other }, target] = [await files(), disk()];
-  await expect(restore(target, half)).rejects.toThrow();
+  await expect(restore(target, half)).rejects.toMatchObject({ code: "CORRUPT" });
   await restore(target, other);
   await restore(target, whole, { prefix: ["a"] });
   for (const expected of [[true], []]) {
