@@ -1,5 +1,5 @@
 // The oracle of expiry: a member removes no key of which it has a write that is younger than the lifetime.
-import { type Dot, lwwMap } from "@coppice/crdt";
+import { type Dot, type VersionVector, lwwMap } from "@coppice/crdt";
 import { type Replica, createNode } from "@coppice/replication";
 import type { MembershipWorld } from "./world.ts";
 
@@ -9,6 +9,8 @@ export interface KeyWrite {
   readonly key: string;
   readonly event: Dot;
   readonly atMs: number;
+  /** Of a write that has removed the key: the events that it had seen. */
+  readonly removed: VersionVector | undefined;
 }
 
 type Handle = Replica<Record<string, unknown>, unknown>;
@@ -40,12 +42,22 @@ export function watchExpiry(
     if (written.result !== undefined || site === undefined) return written;
     const removed = Object.keys(before).filter((key) => !(key in this.value()));
     for (const key of removed) world.count("expired", `${group} ${key} on ${site.name}`);
-    for (const { number, key, event, atMs } of writes.filter((write) => write.group === group)) {
+    const known = writes.filter(
+      (write) => write.group === group && (vector[write.event.actor] ?? 0) >= write.event.seq,
+    );
+    for (const { number, key, atMs } of known.filter((write) => isKept(write, known))) {
       const ageMs = performance.now() - atMs;
-      if (removed.includes(key) && ageMs < lifetimeMs && (vector[event.actor] ?? 0) >= event.seq)
+      if (removed.includes(key) && ageMs < lifetimeMs)
         world.oracles.violate("early expiry", `${group} ${key} expires ${ageMs.toFixed(0)} ms after write ${number}`);
     }
     return written;
   } as Handle["mutate"];
   return () => void (replicas.mutate = mutate);
+}
+
+/** A removal of the whole key ends the writes that it has seen. A value that survives it has the age of the other writes. */
+function isKept({ key, event, removed }: KeyWrite, known: readonly KeyWrite[]): boolean {
+  return (
+    removed === undefined && !known.some((other) => other.key === key && other.removed?.covers(event.actor, event.seq))
+  );
 }

@@ -1,11 +1,12 @@
 // A membership world whose members have change feeds, and keys that expire.
 import { type AnyCrdtType, type Dot, type RowMapMutator, VersionVector } from "@coppice/crdt";
-import type { Node, NodeOptions, Replica } from "@coppice/replication";
+import { type Node, type NodeOptions, type Replica, createNode } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
 import type { GroupId } from "@coppice/storage";
 import { feedStatus } from "coppice/feeds";
 import { inVirtualTime, sleep, withClockStopped } from "../fleet/virtual-time.ts";
 import type { Outcome } from "../fleet/world.ts";
+import { Random } from "../random.ts";
 import { type Action, ACTIONS, GROUPS } from "./actions.ts";
 import { type KeyWrite, watchExpiry } from "./expiry-oracle.ts";
 import { CARDS, type Row, SERVICES, SESSIONS, Sink, TABLES } from "./sink.ts";
@@ -28,8 +29,14 @@ interface Write extends KeyWrite {
 }
 
 /** Replaces the timers of the process while it runs; see `inVirtualTime`. */
-export function runFeedWorld(seed: number, trace?: (line: string) => void): Promise<Outcome> {
-  return inVirtualTime(seed, 900_000, () => new FeedWorld(seed, trace).live());
+export async function runFeedWorld(seed: number, trace?: (line: string) => void): Promise<Outcome> {
+  // Modules that load during the first world would change its order of events, and a seed could not be replayed alone.
+  const options = {
+    feeds: new Sink(new Random(seed, "modules")).feeds(),
+    policies: { leases: { expireAfterMs: 1000 } },
+  };
+  await (await createNode(options)).close();
+  return await inVirtualTime(seed, 900_000, () => new FeedWorld(seed, trace).live());
 }
 
 class FeedWorld extends MembershipWorld {
@@ -105,8 +112,13 @@ class FeedWorld extends MembershipWorld {
     if (event === undefined) return void (await written);
     const [{ epoch }, hasChanged] = [replica.status, written.result];
     const atMs = performance.now();
-    this.#writes.push({ number, site, group: name, epoch, key, event, atMs, user: hasChanged ? user?.id : undefined });
-    this.count(hasChanged ? "change" : "refresh", `write ${number} of ${site.name} to ${name} ${key}`);
+    const removed = key in replica.value() ? undefined : before;
+    const write = { number, site, group: name, epoch, key, event, atMs, removed };
+    this.#writes.push({ ...write, user: hasChanged ? user?.id : undefined });
+    this.count(
+      removed ? "removal" : hasChanged ? "change" : "refresh",
+      `write ${number} of ${site.name} to ${name} ${key}`,
+    );
     const held = site.holdings([[name]]);
     await written;
     if (site.node === node) addAll(site.acknowledged, held);
