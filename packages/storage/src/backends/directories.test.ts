@@ -1,6 +1,17 @@
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -108,6 +119,19 @@ for (const { name, make, head } of engines) {
       const printed = execFileSync(process.execPath, args, { encoding: "utf8", timeout: 60_000 });
       expect(printed).toMatch(/^IO .*cannot be written: make the directory and its files writable for this user/);
       expect(printed).toContain(location);
+    });
+
+    it("stays with its owner after root has opened it", async ({ skip }) => {
+      skip(process.getuid?.() !== 0, "it needs root");
+      await fill(make(directory));
+      const paths = (): string[] => readdirSync(directory, { recursive: true, encoding: "utf8" });
+      for (const entry of paths()) chownSync(join(directory, entry), 65_534, 65_534);
+      writeFileSync(join(directory, "settings.json"), "");
+      await using backend = make(directory);
+      await backend.open();
+      await backend.writeSecret("losses", value);
+      await backend.close();
+      expect(paths().filter((entry) => statSync(join(directory, entry)).uid === 0)).toEqual(["settings.json"]);
     });
 
     it("whose engine's own files are damaged or cut short is refused, and left as it is", async () => {

@@ -7,6 +7,8 @@ export interface DiskErrorAdvice {
   readonly bytesToGoOn?: () => number;
   /** Whether the engine can mend its own files. */
   readonly canRepair?: boolean;
+  /** The file of an engine whose errors name none. */
+  readonly file?: string;
 }
 
 /**
@@ -17,7 +19,7 @@ export interface DiskErrorAdvice {
 export function explainDiskError(
   name: string,
   cause: unknown,
-  { bytesToGoOn, canRepair = false }: DiskErrorAdvice = {},
+  { bytesToGoOn, canRepair = false, file = "a file" }: DiskErrorAdvice = {},
 ): StorageError | undefined {
   const text = messages(cause);
   if (hasCode(cause, "LEVEL_LOCKED") || /database is locked|SQLITE_BUSY/i.test(text)) {
@@ -40,6 +42,17 @@ export function explainDiskError(
     const advice = "something on the path is a file: name a directory, or a place where one can be made";
     return new StorageError("IO", `${name} is not a directory: ${advice}`, { cause });
   }
+  if (/EMFILE|ENFILE|Too many open files/i.test(text)) {
+    const advice = "raise the limit (`ulimit -n`, or `LimitNOFILE` in systemd), and try again";
+    return new StorageError("IO", `${name}: the process has too many open files: ${advice}`, { cause });
+  }
+  if (/\bEIO\b|Input\/output error|disk I\/O error/.test(text)) {
+    const repair = canRepair ? "keep what is readable (`coppice repair`, or `repairEngine`), or " : "";
+    const advice = `try again, and check the disk. If the error stays, ${repair}restore a backup on another disk`;
+    return new StorageError("IO", `${name}: the disk has failed to read or write ${fileOf(cause) ?? file}: ${advice}`, {
+      cause,
+    });
+  }
   // LevelDB says so of a file that another one names, and of a table that is too short.
   if (
     /Corruption: |IO error: [^]*(No such file|ldb: Invalid argument)|MDB_PAGE_NOTFOUND|MDB_CORRUPTED|file is not a database|database disk image is malformed/.test(
@@ -48,7 +61,20 @@ export function explainDiskError(
   ) {
     const first = canRepair ? "repair it (`coppice repair`, or `repairEngine`), " : "";
     const advice = `${first}restore the directory from a backup, or move it away and let peers fill a new one`;
-    return new StorageError("CORRUPT", `${name} is damaged, and its engine cannot read it: ${advice}`, { cause });
+    // SQLite has the same error for a page that the disk does not return.
+    const state = /malformed/.test(text)
+      ? "or its disk fails to read it: check the disk; then"
+      : "and its engine cannot read it:";
+    return new StorageError("CORRUPT", `${name} is damaged, ${state} ${advice}`, { cause });
+  }
+  return undefined;
+}
+
+/** The file that an error of Node.js or of LevelDB names. */
+function fileOf(error: unknown): string | undefined {
+  for (let cause = error; isError(cause); cause = cause.cause) {
+    const file = "path" in cause ? String(cause.path) : /IO error: (.*): Input/.exec(cause.message)?.[1];
+    if (file !== undefined) return file;
   }
   return undefined;
 }

@@ -109,7 +109,7 @@ const LAST_CHARACTER = 0x7e;
 const FINDINGS_MAX = 10_000;
 
 /**
- * Reads all records of an open backend and changes nothing. Any store on it should be closed or idle. Rejects with
+ * Reads all records of an open backend and changes none. Any store on it should be closed or idle. Rejects with
  * `CORRUPT` if the engine cannot read its own files.
  */
 export async function checkStorage(backend: StorageBackend, options: CheckOptions = {}): Promise<CheckReport> {

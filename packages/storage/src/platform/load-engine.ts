@@ -3,6 +3,7 @@
 import type * as LevelPackage from "level";
 import type * as LmdbPackage from "lmdb";
 import type * as PgPackage from "pg";
+import { hasCode } from "../backend.ts";
 import { StorageError } from "../error.ts";
 
 export async function loadLevel(): Promise<typeof LevelPackage> {
@@ -43,6 +44,7 @@ async function loadInstalled<Package>(name: string, cause: unknown): Promise<Pac
   try {
     return (await import(/* webpackIgnore: true */ /* @vite-ignore */ name)) as Package;
   } catch {
+    if (hasCode(cause, "EMFILE")) throw cause;
     const remedy = `run "npm install ${name}"; in a bundled program, also mark ${name} as external, or see "Bundling a Node.js program" in the manual`;
     throw new StorageError("INVALID_OPTIONS", `this storage needs the package ${name}: ${remedy}`, { cause });
   }

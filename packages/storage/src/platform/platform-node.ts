@@ -1,13 +1,16 @@
 /** What Node.js does better than portable code can. Same names as `platform-browser.ts`. */
 import { randomBytes } from "node:crypto";
 import { existsSync, fstatSync, readdirSync, statSync } from "node:fs";
-import { appendFile, open, readdir, readFile, realpath, rm, stat, statfs } from "node:fs/promises";
+import { appendFile, open, readdir, realpath, rm, stat, statfs } from "node:fs/promises";
 import { join, relative, resolve, sep } from "node:path";
 import { promisify } from "node:util";
 import * as zlib from "node:zlib";
 import type { SideText } from "../backend.ts";
+import { StorageError } from "../error.ts";
+import { prepareHandover } from "./file-owner.ts";
 import { LogDirectory } from "./level-logs/log-directory.ts";
 import { makePrivateDirectory, unlessMissing, writePrivate } from "./private-file.ts";
+import { readWhole } from "./read-errors.ts";
 
 export {
   findDamagedClosed,
@@ -16,7 +19,7 @@ export {
   mendTables,
   readLosses,
 } from "./level-logs/mend-tables.ts";
-export { forgetUntold, openWithLogs } from "./level-logs/rotten-logs.ts";
+export { forgetUntold } from "./rotten-files.ts";
 
 /** The logs of the LevelDB in a directory, or undefined where there are no files. */
 export function logDirectory(path: string): LogDirectory | undefined {
@@ -131,7 +134,7 @@ const claims = ((globalThis as { [CLAIMS]?: Set<string> })[CLAIMS] ??= new Set()
  * A lock within this process; between processes LevelDB's own holds. A process must not even try to take that again:
  * the failed attempt closes the lock file, and with any descriptor of a file POSIX drops all locks of the process on it.
  * Throws when another backend has the directory, which must exist. Two threads that open it in the same instant are not
- * told apart.
+ * told apart. Releasing the lock also returns the files that root has created to their owner.
  *
  * @param level where the engine keeps a LevelDB, if it does: that may be open in another thread
  */
@@ -141,12 +144,15 @@ export async function lockLocation(location: string, level?: string): Promise<((
     Object.assign(new Error("another backend of this process has it open"), { code: "LEVEL_LOCKED" });
   if (claims.has(path)) throw taken();
   claims.add(path);
-  const release = (): void => void claims.delete(path);
   if (level !== undefined && (await isOpenHere(join(level, "LOCK")))) {
-    release();
+    claims.delete(path);
     throw taken();
   }
-  return release;
+  const handOver = await prepareHandover(path, level === undefined ? join(path, "data.sqlite") : join(level, "LOCK"));
+  return () => {
+    handOver();
+    claims.delete(path);
+  };
 }
 
 /** Whether some thread of this process has a file open; false where the system does not tell (Windows). */
@@ -173,7 +179,7 @@ export interface SecretFiles {
 export function secretFiles(location: string): SecretFiles | undefined {
   const pathOf = (name: string): string => join(location, "secrets", name);
   return {
-    read: async (name) => await readFile(pathOf(name)).then((bytes) => new Uint8Array(bytes), unlessMissing),
+    read: async (name) => await readWhole(pathOf(name)).then((bytes) => bytes && new Uint8Array(bytes)),
     write: async (name, bytes) => await writePrivate(pathOf(name), bytes),
   };
 }
@@ -181,19 +187,16 @@ export function secretFiles(location: string): SecretFiles | undefined {
 /** A text in a file of mode 0600 in a backend's directory, or undefined where there are no files. */
 export function sideText(location: string, name: string): SideText | undefined {
   const path = join(location, name);
+  const read = async (lengthMax: number): Promise<string> => {
+    const bytes = await readWhole(path, lengthMax).catch((cause: Error) => {
+      const advice = "try again; if the disk cannot read the file, move it away, and the next start creates it again";
+      throw new StorageError("IO", `${path} cannot be read (${cause.message}): ${advice}`, { cause });
+    });
+    return bytes?.toString("latin1") ?? "";
+  };
   return {
-    async tail(length) {
-      const file = await open(path).catch(unlessMissing);
-      if (file === undefined) return "";
-      try {
-        const { size } = await file.stat();
-        const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, Math.max(0, size - length));
-        return buffer.toString("latin1", 0, bytesRead);
-      } finally {
-        await file.close();
-      }
-    },
-    read: async () => (await readFile(path, "latin1").catch(unlessMissing)) ?? "",
+    tail: read,
+    read: () => read(Infinity),
     append: async (text) => await appendFile(path, text, { encoding: "latin1", mode: 0o600 }),
     replace: async (text) => await writePrivate(path, text),
     async renewMark() {

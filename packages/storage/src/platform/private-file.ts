@@ -1,6 +1,6 @@
 /** Files that only their owner may read. */
 import { randomBytes } from "node:crypto";
-import { chmod, mkdir, open, readFile, rename, rm, stat } from "node:fs/promises";
+import { chmod, copyFile, link, mkdir, open, readFile, rename, rm, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
 const PRIVATE = 0o600;
@@ -52,6 +52,17 @@ export async function writePrivate(path: string, content: string | Uint8Array): 
     throw error;
   }
   await syncDirectory(dirname(path));
+}
+
+/** What file systems answer that have no hard links, and Android. */
+const NO_LINKS: readonly unknown[] = ["EPERM", "EACCES", "EISDIR", "EINVAL", "ENOTSUP", "ENOSYS", "EXDEV"];
+
+/** Gives a file a second name, which takes no space. Where that is impossible, it makes a copy. */
+export async function linkOrCopy(from: string, to: string): Promise<void> {
+  await link(from, to).catch(async (error: NodeJS.ErrnoException) => {
+    if (!NO_LINKS.includes(error.code)) throw error;
+    await copyFile(from, to);
+  });
 }
 
 /** What systems answer that sync files only: Windows, and some file systems of networks. */

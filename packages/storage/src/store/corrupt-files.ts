@@ -5,7 +5,7 @@ import type { Damage } from "./storage-types.ts";
 /** What was found in words; undefined for what somebody was told of before. */
 export function reasonOf({ rottenAt, bytes }: RottenFile): string | undefined {
   if (rottenAt === undefined) return undefined;
-  const where = bytes === 0 ? "it is gone" : `it is corrupt at byte ${rottenAt}`;
+  const where = bytes === 0 ? "it is gone" : `it is corrupt${rottenAt < 0 ? "" : ` at byte ${rottenAt}`}`;
   return `${where}: later writes may be missing`;
 }
 
@@ -14,7 +14,7 @@ export function hasLosses(backend: StorageBackend): boolean {
   return backend.mayHaveLost({ key: "" });
 }
 
-export const UNSOUGHT = "the engine has repaired its files, and what was lost with them was not looked for";
+export const UNSOUGHT = "damaged files of the engine were repaired, and writes may be missing";
 
 /** Reports the damage that the last `open` of a backend found. With `isHeard`, a later `open` omits it. */
 export async function tellRotten(
@@ -28,7 +28,9 @@ export async function tellRotten(
     const reason = reasonOf(file);
     return reason === undefined ? [] : [`${file.place}: ${reason}`];
   });
-  const all = hasLosses(backend) ? [...reasons, `${backend.name}: ${UNSOUGHT}: repair it`] : reasons;
+  const all = hasLosses(backend)
+    ? [...reasons, `${backend.name}: ${UNSOUGHT}; to find the affected groups, repair it`]
+    : reasons;
   for (const reason of all) tell(reason);
   const isRecorded = await losses?.add(all.map((reason) => ({ id: undefined, reason })));
   if (isHeard && reasons.length > 0 && isRecorded !== false) await backend.toldOfRot();

@@ -48,8 +48,11 @@ export class LossRecord {
   }
 
   async open(): Promise<void> {
-    // A store has to work on a backend that keeps no secrets, too.
-    const bytes = await this.#backend.readSecret(FILE).catch(() => undefined);
+    const bytes = await this.#backend.readSecret(FILE).catch((error: Error) => {
+      // A store has to work on a backend that keeps no secrets, too. But a failed read must not pass for "nothing is lost".
+      if ((error.cause as { syscall?: string } | undefined)?.syscall !== undefined) throw error;
+      return undefined;
+    });
     this.#losses = this.#stored = bytes === undefined ? NONE : decode(bytes);
   }
 

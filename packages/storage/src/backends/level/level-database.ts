@@ -1,10 +1,14 @@
+import { access } from "node:fs/promises";
 import type { Level } from "level";
 import { isError } from "@coppice/crdt/realm";
 import { loadLevel } from "../../platform/load-engine.ts";
 import { logDirectory, spaceFor } from "../../platform/platform-node.ts";
 import type { LogDirectory } from "../../platform/level-logs/log-directory.ts";
 import { LogSync } from "../../platform/level-logs/log-sync.ts";
-import type { Op } from "../../backend.ts";
+import { holdLogs } from "../../platform/level-logs/held-logs.ts";
+import { keepRottenLogs, openWithLogs, requireSoundLogs } from "../../platform/level-logs/rotten-logs.ts";
+import { unlessMissing } from "../../platform/private-file.ts";
+import type { Op, RottenFile } from "../../backend.ts";
 import { writeOps } from "./write-ops.ts";
 
 export type Database = Level<string, Uint8Array>;
@@ -16,6 +20,8 @@ export type Database = Level<string, Uint8Array>;
 export async function repairLevel(path: string): Promise<boolean> {
   const { Level } = await loadLevel();
   const { repair } = Level as { repair?: (location: string) => Promise<void> };
+  // It ignores the damage and the errors of logs, so the next open replays them again.
+  await holdLogs(path, await keepRottenLogs(path));
   await repair?.call(Level, path);
   return repair !== undefined;
 }
@@ -49,19 +55,37 @@ export class LevelDatabase {
     return this.#failure;
   }
 
-  async open(): Promise<void> {
+  /** Resolves to the damaged logs that this open or an earlier one has found. */
+  open(): Promise<readonly RottenFile[]> {
+    return this.#open(false);
+  }
+
+  async #open(isReopening: boolean): Promise<readonly RottenFile[]> {
     const { Level } = await loadLevel();
-    const database: Database = new Level(this.#path, { keyEncoding: "utf8", valueEncoding: "view", ...this.#options });
-    try {
+    let database: Database | undefined;
+    const open = async (): Promise<void> => {
+      // LevelDB takes any error of this call for a missing file, and would replace the database with an empty one.
+      const createIfMissing = !(await access(`${this.#path}/CURRENT`).then(() => true, unlessMissing));
+      database = new Level(this.#path, {
+        keyEncoding: "utf8",
+        valueEncoding: "view",
+        createIfMissing,
+        ...this.#options,
+      });
       await database.open();
+    };
+    const close = async (): Promise<void> => await database?.close();
+    try {
+      const rotten = await openWithLogs(this.#path, { isReopening, open, close });
       await this.#directory?.begin();
       this.#logs?.opened();
+      this.#database = database;
+      if (!isReopening) this.#isClosed = false;
+      return rotten;
     } catch (error) {
-      await database.close();
+      await close();
       throw error;
     }
-    this.#database = database;
-    this.#isClosed = false;
   }
 
   async close(): Promise<void> {
@@ -135,9 +159,11 @@ export class LevelDatabase {
       return;
     }
     const database = this.#database;
+    // The open database has the contents of its logs in memory, and goes on serving reads if these are damaged.
+    if (database !== undefined) await requireSoundLogs(this.#path);
     this.#database = undefined;
     await database?.close();
-    await this.open();
+    await this.#open(true);
     this.#failure = undefined;
   }
 }

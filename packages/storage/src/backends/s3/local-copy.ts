@@ -4,7 +4,6 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { LogRange, Op, StorageBackend } from "../../backend.ts";
 import { StorageError } from "../../error.ts";
-import { readManifest } from "../../platform/level-logs/manifest-file.ts";
 import { findDamagedTables } from "../../platform/level-logs/mend-tables.ts";
 import { levelStorage } from "../level/index.ts";
 import { MemoryBackend } from "../memory.ts";
@@ -88,10 +87,7 @@ export class LocalCopy {
   /** Whether its files are whole: LevelDB does not check what it reads. */
   async isWhole(signal: AbortSignal): Promise<boolean> {
     if (this.#directory === undefined) return true;
-    const path = join(this.#directory, "db");
-    // A table that LevelDB does not list yet is still being written.
-    const listed = (await readManifest(path))?.tables;
-    return (await findDamagedTables(path, signal)).every((name) => listed?.has(Number.parseInt(name)) === false);
+    return (await findDamagedTables(join(this.#directory, "db"), signal)).length === 0;
   }
 
   /** Throws `FULL` when the values would not fit into memory any more. */

@@ -8,9 +8,10 @@
  * a sync of its own: an older line claims less, and one of another run claims nothing.
  */
 import { closeSync, fsyncSync, openSync, statSync, writeSync } from "node:fs";
-import { open, readdir, readFile } from "node:fs/promises";
+import { open, readdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { syncDirectory, unlessMissing } from "../private-file.ts";
+import { readWhole } from "../read-errors.ts";
 import type { LogFiles } from "./log-sync.ts";
 
 const LINE_BYTES = 96;
@@ -87,7 +88,7 @@ export class LogDirectory implements LogFiles {
 
 /** What the last run noted; undefined where nothing was, or by another run than the last. */
 export async function readSynced(path: string): Promise<SyncedLogs | undefined> {
-  const line = await readFile(notesOf(path), "latin1").catch(() => "");
+  const line = (await readWhole(notesOf(path)))?.toString("latin1") ?? "";
   const [, manifest, name = "", bytes] = /^(MANIFEST-\d+) (\d+\.log) (\d+) *\n$/.exec(line) ?? [];
   if (manifest === undefined || manifest !== (await manifestOf(path))) return undefined;
   return { name, bytes: Number(bytes) };
@@ -99,10 +100,11 @@ export async function logsIn(path: string): Promise<readonly string[]> {
   return names.filter((name) => /^\d+\.log$/.test(name)).toSorted((a, b) => Number.parseInt(a) - Number.parseInt(b));
 }
 
-function notesOf(path: string): string {
+export function notesOf(path: string): string {
   return join(dirname(path), "synced");
 }
 
-async function manifestOf(path: string): Promise<string> {
-  return (await readFile(join(path, "CURRENT"), "latin1").catch(() => "")).trim();
+/** What `CURRENT` says; empty if it is missing. */
+export async function manifestOf(path: string): Promise<string> {
+  return (await readWhole(join(path, "CURRENT")))?.toString("latin1").trim() ?? "";
 }

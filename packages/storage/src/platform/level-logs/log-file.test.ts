@@ -132,12 +132,16 @@ describe("levelStorage on a log that has rotted", () => {
     expect((await checkStorage(backend)).damaged).toBe(0);
   });
 
-  it("tells of it also where the log cannot be kept", async () => {
+  it("does not open while the log cannot be kept", async () => {
     const path = await rotten();
     const copy = `${basename(path, ".log")}-${Math.trunc((await stat(path)).mtimeMs)}.log`;
     await mkdir(join(directory, "rotten", copy), { recursive: true });
     await using backend = levelStorage(directory);
+    const bytes = await readFile(path);
+    await expect(backend.open()).rejects.toMatchObject({ code: "IO" });
+    await rm(join(directory, "rotten", copy), { recursive: true });
     await backend.open();
-    expect(backend.rottenFiles[0]).toMatchObject({ place: path, rottenAt: 0 });
+    expect(backend.rottenFiles).toMatchObject([{ place: join(directory, "rotten", copy), rottenAt: 0 }]);
+    expect(await readFile(join(directory, "rotten", copy))).toEqual(bytes);
   });
 });

@@ -1,10 +1,13 @@
-/** Checks and mends the tables in a LevelDB's directory that nobody writes to. */
-import { copyFile, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+/** Checks and mends the files in a LevelDB's directory that nobody writes to. */
+import { link, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
 import { throwIfAborted } from "../../error.ts";
 import { unlessMissing, writePrivate } from "../private-file.ts";
+import { readReadable, readWhole } from "../read-errors.ts";
+import { asideOf, keepRotten } from "../rotten-files.ts";
 import { withLevelLock } from "./level-lock.ts";
-import { readManifest } from "./manifest-file.ts";
+import { logsIn, notesOf } from "./log-directory.ts";
+import { type Manifest, parseManifest } from "./manifest-file.ts";
 import { isWholeTable, type LostRange, salvageTable } from "./table-file.ts";
 import { nextTurn } from "../../waiting.ts";
 
@@ -18,14 +21,20 @@ export async function findDamagedClosed(path: string, signal?: AbortSignal): Pro
 /** Names of the tables that are damaged. */
 export async function findDamagedTables(path: string, signal?: AbortSignal): Promise<readonly string[]> {
   const damaged: string[] = [];
-  for (const name of await tablesIn(path)) {
+  for (const name of await neededTables(path, await parseManifest(path))) {
     throwIfAborted(signal);
     await nextTurn();
     // LevelDB may remove a table at any time, once others have its contents.
-    const table = await readFile(join(path, name)).catch(unlessMissing);
+    const table = await readWhole(join(path, name));
     if (table !== undefined && !isWholeTable(table)) damaged.push(name);
   }
   return damaged;
+}
+
+/** A table that the manifest does not list is unfinished or obsolete, and LevelDB removes it. */
+async function neededTables(path: string, manifest: Manifest | undefined): Promise<readonly string[]> {
+  const names = await tablesIn(path);
+  return manifest?.isDamaged === false ? names.filter((name) => manifest.tables.has(Number.parseInt(name))) : names;
 }
 
 /**
@@ -44,7 +53,7 @@ async function hasForgottenTables(path: string): Promise<boolean> {
   if (tables.length === 0) return false;
   const names = await readdir(path);
   if (!names.includes("CURRENT")) return true;
-  const manifest = await readManifest(path, { partly: true });
+  const manifest = await parseManifest(path);
   if (manifest === undefined || manifest.firstLog === 0) return false;
   // A crash leaves unlisted tables, too, but then their log is still there.
   const hasLog = names.some((name) => name.endsWith(".log") && Number.parseInt(name) === manifest.firstLog);
@@ -53,6 +62,7 @@ async function hasForgottenTables(path: string): Promise<boolean> {
 
 /** What {@link mendTables} did. */
 export interface MendedTables {
+  /** How many files it has replaced. */
   readonly tables: number;
   /** Whether LevelDB must make a new `MANIFEST`. */
   readonly needsManifest: boolean;
@@ -71,27 +81,56 @@ export async function mendTables(path: string): Promise<MendedTables> {
 }
 
 async function mendClosed(path: string): Promise<MendedTables> {
-  const ranges = (await readManifest(path))?.tables;
+  await mkdir(join(path, "lost"), { recursive: true, mode: 0o700 });
+  let tables = await mendUnreadable(path);
+  const manifest = (await hasForgottenTables(path)) ? undefined : await parseManifest(path);
+  const ranges = manifest?.isDamaged === false ? manifest.tables : undefined;
   const there = new Set((await tablesIn(path)).map((name) => Number.parseInt(name)));
   const missing = [...(ranges ?? [])].filter(([number]) => !there.has(number)).map(([number]) => nameOf(number));
-  const damaged = await findDamagedTables(path);
   const lost = [...(await readLosses(path))];
-  let needsManifest = await hasForgottenTables(path);
-  await mkdir(join(path, "lost"), { recursive: true, mode: 0o700 });
-  for (const name of [...damaged, ...missing]) {
+  // A manifest that was cut short may lack the compaction that has moved the missing tables into others.
+  let needsManifest = ranges === undefined || (missing.length > 0 && [...there].some((number) => !ranges.has(number)));
+  for (const name of [...(await neededTables(path, manifest)), ...missing]) {
+    await nextTurn();
     const place = join(path, name);
-    const old = (await readFile(place).catch(unlessMissing)) ?? new Uint8Array(0);
+    const { bytes: old, unreadableAt } = await readReadable(place);
+    if (unreadableAt === undefined && isWholeTable(old)) continue;
     const range = ranges?.get(Number.parseInt(name));
     const { table, lost: gone } = salvageTable(old, range?.bytes ?? old.length);
     for (const { from, upto } of gone) lost.push({ from: from ?? range?.from, upto: upto ?? range?.upto });
     if (range !== undefined && table.length !== range.bytes) needsManifest = true;
     // Before the table is whole again: whoever ends this process must not make a secret of it.
     await writePrivate(join(path, "lost", RANGES), JSON.stringify(lost));
-    if (old.length > 0) await copyFile(place, join(path, "lost", name));
-    await writeFile(`${place}.new`, table, { mode: 0o600 });
-    await rename(`${place}.new`, place);
+    if (old.length > 0) await keeping(old)(place, join(path, "lost", name));
+    await writePrivate(place, table);
+    tables++;
   }
-  return { tables: damaged.length + missing.length, needsManifest };
+  return { tables, needsManifest };
+}
+
+/** Replaces each unreadable log with what can be read of it, and moves aside what LevelDB can rebuild. Returns how many it found. */
+async function mendUnreadable(path: string): Promise<number> {
+  let files = 0;
+  const rebuilt = (await readdir(path)).filter((name) => /^(CURRENT|MANIFEST-\d+)$/.test(name));
+  for (const place of [notesOf(path), ...rebuilt.map((name) => join(path, name))]) {
+    if ((await readReadable(place)).unreadableAt === undefined) continue;
+    await rename(place, join(path, "lost", basename(place)));
+    files++;
+  }
+  const { firstLog = 0 } = (await parseManifest(path)) ?? {};
+  for (const name of await logsIn(path)) {
+    const { bytes, unreadableAt } = await readReadable(join(path, name));
+    if (unreadableAt === undefined || Number.parseInt(name) < firstLog) continue;
+    await keepRotten(join(path, name), unreadableAt, asideOf(path), keeping(bytes));
+    await writePrivate(join(path, name), bytes);
+    files++;
+  }
+  return files;
+}
+
+/** Keeps a file by a link, which needs no reading, and keeps a bad sector from being used again. Otherwise it keeps these bytes. */
+function keeping(bytes: Uint8Array): (from: string, to: string) => Promise<void> {
+  return (from, to) => link(from, to).catch(() => writeFile(to, bytes, { mode: 0o600 }));
 }
 
 /** What was lost with damaged tables, and was not looked for yet. */

@@ -147,9 +147,8 @@ describe("beside another process that opens the database", () => {
     await cp(killed, copy, { recursive: true });
     await symlink("gone", join(copy, "db", "999999.log"));
     const locked = new Error("locked");
-    await expect(openWithLogs(join(copy, "db"), join(copy, "rotten"), () => Promise.reject(locked))).rejects.toBe(
-      locked,
-    );
+    const opener = { isReopening: false, open: () => Promise.reject(locked), close: () => Promise.resolve() };
+    await expect(openWithLogs(join(copy, "db"), opener)).rejects.toBe(locked);
   });
 
   it("whoever tries the lock leaves the other's link to it in place", async () => {

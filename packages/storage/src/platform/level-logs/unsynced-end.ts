@@ -5,19 +5,24 @@
  *
  * A kill or a full disk can tear the last write, which looks the same. Every whole write before it was acknowledged, and stays.
  */
-import { type FileHandle, open, stat, truncate } from "node:fs/promises";
+import { type FileHandle, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { unlessMissing } from "../private-file.ts";
+import { withFile } from "../read-errors.ts";
 import { withLevelLock } from "./level-lock.ts";
 import { logsIn, readSynced } from "./log-directory.ts";
-import { BLOCK_BYTES, blocksOf, endOfRecord, HEAD_BYTES, isRecord } from "./log-file.ts";
+import {
+  BLOCK_BYTES,
+  blocksOf,
+  endOfRecord,
+  HEAD_BYTES,
+  isRecord,
+  MIDDLE,
+  WRITE_HEAD_BYTES,
+  wholeWrites,
+  writeNumbers,
+} from "./log-file.ts";
 
-const WHOLE = 1;
-const FIRST = 2;
-const MIDDLE = 3;
-const LAST = 4;
-/** A write begins with the number of its first operation, and how many it has: 8 and 4 bytes, little-endian. */
-const WRITE_HEAD_BYTES = 12;
 /** What disks write at once. */
 const SECTOR_BYTES = 512;
 
@@ -52,7 +57,7 @@ async function findGap(path: string): Promise<Gap | undefined> {
   if (isLast && (await stat(join(path, synced.name))).size <= synced.bytes) return undefined;
   const chain = new WriteChain();
   for (const [index, name] of logs.entries()) {
-    const at = await chain.follow(join(path, name), name === synced.name ? synced.bytes : 0);
+    const at = await withFile(join(path, name), (file) => chain.follow(file, name === synced.name ? synced.bytes : 0));
     if (at === "rot") return undefined;
     if (at !== undefined) return { name, at, later: logs.slice(index + 1) };
   }
@@ -63,46 +68,36 @@ async function findGap(path: string): Promise<Gap | undefined> {
 class WriteChain {
   /** Number of the next operation, once one is known. */
   #next: number | undefined;
-  /** Undefined until a write has begun: the reading may start within one, whose data are no head. */
-  #head: number[] | undefined;
 
   /** Where the last whole write before a gap ends, at least `synced`; "rot" where something is wrong that no power cut does. */
-  async follow(path: string, synced: number): Promise<number | "rot" | undefined> {
-    const file = await open(path);
-    try {
-      let start = await blockBefore(file, synced);
-      let wholeEnd = 0;
-      for await (const block of blocksOf(file, start)) {
-        for (let at = 0; at + HEAD_BYTES <= block.length; at = endOfRecord(block, at)) {
-          // Turbopack miscompiles the update of a loop whose body ends with `return`.
-          if (!isRecord(block, at)) {
-            if (isPadding(block, at)) break;
-            if (start + at < synced || !isMissing(block, at)) return "rot";
-            return Math.max(synced, wholeEnd);
-          }
-          const end = endOfRecord(block, at);
-          const type = block[at + HEAD_BYTES - 1];
-          if (type === WHOLE || type === FIRST) this.#head = [];
-          this.#head?.push(...block.subarray(at + HEAD_BYTES, end).subarray(0, WRITE_HEAD_BYTES - this.#head.length));
-          if (type !== WHOLE && type !== LAST) continue;
-          if (!this.#endWrite() && wholeEnd >= synced) return wholeEnd;
-          wholeEnd = start + end;
+  async follow(file: FileHandle, synced: number): Promise<number | "rot" | undefined> {
+    let start = await blockBefore(file, synced);
+    let wholeEnd = 0;
+    let gap: number | undefined;
+    const onRecord = wholeWrites(WRITE_HEAD_BYTES, (head, end) => {
+      if (!this.#continues(head) && wholeEnd >= synced) gap = wholeEnd;
+      wholeEnd = end;
+    });
+    for await (const block of blocksOf(file, start)) {
+      for (let at = 0; at + HEAD_BYTES <= block.length && gap === undefined; at = endOfRecord(block, at)) {
+        // Turbopack miscompiles the update of a loop whose body ends with `return`.
+        if (!isRecord(block, at)) {
+          if (start + at < synced || !isMissing(block, at)) return "rot";
+          return Math.max(synced, wholeEnd);
         }
-        start += block.length;
+        onRecord(block, at, start);
       }
-      return undefined;
-    } finally {
-      await file.close();
+      start += block.length;
     }
+    return gap;
   }
 
   /** Counts a write that is whole. Returns whether it continues the one before it. */
-  #endWrite(): boolean {
-    if (this.#head?.length !== WRITE_HEAD_BYTES) return true;
-    const view = new DataView(Uint8Array.from(this.#head).buffer);
-    const first = view.getUint32(0, true) + 2 ** 32 * view.getUint32(4, true);
+  #continues(head: readonly number[]): boolean {
+    if (head.length < WRITE_HEAD_BYTES) return true;
+    const { first, next } = writeNumbers(head);
     const isNext = this.#next === undefined || first === this.#next;
-    this.#next = first + view.getUint32(8, true);
+    this.#next = next;
     return isNext;
   }
 }
@@ -115,11 +110,6 @@ async function blockBefore(file: FileHandle, synced: number): Promise<number> {
     if (type[0] !== MIDDLE) return start;
   }
   return 0;
-}
-
-/** Whether the rest of a whole block is too short for a record. */
-function isPadding(block: Uint8Array, at: number): boolean {
-  return block.length === BLOCK_BYTES && BLOCK_BYTES - at < HEAD_BYTES;
 }
 
 /** Whether what is wrong from `at` on comes from what never reached the disk: the file's end, or a sector. */
