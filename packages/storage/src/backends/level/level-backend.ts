@@ -7,7 +7,6 @@ import {
   forgetUntold,
   lockLocation,
   mendTables,
-  openWithLogs,
   prepareDirectory,
   readLosses,
   type SecretFiles,
@@ -127,7 +126,7 @@ class LevelBackend extends StorageBackend implements Erasable {
     const database = new LevelDatabase(path, { writeBufferSize, cacheSize });
     try {
       this.#lost = await readLosses(path);
-      this.#rottenFiles = await openWithLogs(path, `${this.#location}/rotten`, () => database.open());
+      this.#rottenFiles = await database.open();
     } catch (error) {
       await database.close();
       unlock?.();
