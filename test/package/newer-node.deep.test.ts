@@ -13,6 +13,8 @@ it.skipIf(newer === undefined || newer === "" || isBuiltin("node:sqlite"))(
   async () => {
     const files = [
       "backends/sqlite/sqlite",
+      "backends/sqlite/tables",
+      "backends/sqlite/recovery",
       "backends/backends",
       "backends/directories",
       "backends/full-disk",

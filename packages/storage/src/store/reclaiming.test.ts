@@ -13,7 +13,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { StorageBackend } from "../backend.ts";
 import { levelStorage } from "../backends/level/index.ts";
 import { lmdbStorage } from "../backends/lmdb/index.ts";
-import type { SqliteModule } from "../backends/sqlite/engine.ts";
+import type { SqliteModule } from "../backends/sqlite/database.ts";
 import { sqliteStorage } from "../backends/sqlite/index.ts";
 import { writeBehind } from "../backends/write-behind.ts";
 import { createGroupStore } from "./group-store.ts";

@@ -1,6 +1,7 @@
 // Opens a database on a worker thread, or on this thread in a program whose bundle lacks the worker's file.
 import { existsSync } from "node:fs";
-import { SqliteEngine, type SqliteModule } from "./engine.ts";
+import { readingTwice, type SqliteModule } from "./database.ts";
+import { SqliteEngine } from "./engine.ts";
 import { SqliteThread } from "./thread.ts";
 
 export type SqliteConnection = Pick<SqliteThread, "call" | "hasEnded" | "terminate">;
@@ -25,7 +26,7 @@ function findWorker(): URL | undefined {
 
 function connectHere(path: string): SqliteConnection {
   // Bundlers leave this call alone, unlike an import.
-  const engine = new SqliteEngine(process.getBuiltinModule("node:sqlite") as SqliteModule, path);
+  const engine = readingTwice(() => new SqliteEngine(process.getBuiltinModule("node:sqlite") as SqliteModule, path));
   let hasEnded = false;
   return {
     get hasEnded() {
@@ -34,7 +35,7 @@ function connectHere(path: string): SqliteConnection {
     async call(method, ...args) {
       // A loop of awaited writes must not starve timers and sockets.
       await new Promise((resolve) => setImmediate(resolve));
-      const result: unknown = Reflect.apply(engine[method as keyof SqliteEngine], engine, args);
+      const result: unknown = readingTwice(() => Reflect.apply(engine[method as keyof SqliteEngine], engine, args));
       hasEnded ||= method === "close";
       return result as never;
     },

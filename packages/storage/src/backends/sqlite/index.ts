@@ -1,14 +1,14 @@
-import { access, constants } from "node:fs/promises";
+import { access, constants, copyFile, rm } from "node:fs/promises";
 import { isBuiltin } from "node:module";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { lockLocation, prepareDirectory, type SecretFiles, secretFiles, sideText } from "#platform";
 import {
   type Capabilities,
   type Entry,
-  hasCode,
   type LogEntry,
   type LogRange,
   type Op,
+  type RottenFile,
   type ScanRange,
   type SideText,
   StorageBackend,
@@ -17,8 +17,11 @@ import { checkOptions } from "../../check-options.ts";
 import { CommitQueue } from "../commit-queue.ts";
 import { explainDiskError } from "../disk-error.ts";
 import { StorageError } from "../../error.ts";
+import { unlessMissing } from "../../platform/private-file.ts";
+import { UNKNOWN_PLACE, asideOf, forgetUntold, keepRotten, listRotten } from "../../platform/rotten-files.ts";
 import type { PackedOp } from "./engine.ts";
 import { type SqliteConnection, connect } from "./connection.ts";
+import { syncedFileOf } from "./synced-commits.ts";
 
 /**
  * Returns a SQLite backend in the directory `location`. It needs `node:sqlite` (Node.js 22.13 or later), and runs on a
@@ -54,22 +57,34 @@ class SqliteBackend extends StorageBackend {
     valueBytesMax: 1_000_000_000,
   };
   readonly #location: string;
+  readonly #path: string;
   readonly #files: SecretFiles | undefined;
   readonly #writes = new CommitQueue<SqliteWrite>((writes) => this.#commit(writes));
   #unlock: (() => void) | undefined;
   #thread: SqliteConnection | undefined;
   #starting: Promise<SqliteConnection> | undefined;
-  #shrinking: Promise<void> | undefined;
+  #tidying: Promise<void> | undefined;
+  #rottenFiles: readonly RottenFile[] = [];
+  #hasWritten = false;
 
   constructor(location: string) {
     super();
     this.name = `sqlite:${location}`;
     this.#location = location;
+    this.#path = join(location, "data.sqlite");
     this.#files = secretFiles(location);
   }
 
   override get inventory(): SideText | undefined {
     return sideText(this.#location, "groups");
+  }
+
+  override get rottenFiles(): readonly RottenFile[] {
+    return this.#rottenFiles;
+  }
+
+  override async toldOfRot(): Promise<void> {
+    await forgetUntold(asideOf(this.#path));
   }
 
   protected override async doOpen(): Promise<void> {
@@ -80,18 +95,39 @@ class SqliteBackend extends StorageBackend {
     const path = await prepareDirectory(this.#location, "data.sqlite");
     const unlock = await lockLocation(this.#location);
     try {
-      await checkWritable(path);
+      // The count of a database that was removed says nothing of a new one.
+      if (!(await checkWritable(path))) await rm(syncedFileOf(path), { force: true });
+      this.#rottenFiles = await listRotten(asideOf(path), this.#location);
       await this.#start();
     } catch (error) {
       unlock?.();
       throw error;
     }
+    this.#hasWritten = false;
     this.#unlock = unlock;
   }
 
   async #start(): Promise<SqliteConnection> {
-    this.#thread = await connect(await prepareDirectory(this.#location, "data.sqlite"));
-    return this.#thread;
+    const thread = await connect(this.#path);
+    try {
+      if (await thread.call("lacksCommits")) await this.#recordLoss();
+    } catch (error) {
+      await thread.call("close").catch(() => undefined);
+      await thread.terminate();
+      throw error;
+    }
+    this.#thread = thread;
+    return thread;
+  }
+
+  /** Keeps the write-ahead log before a write replaces it. */
+  async #recordLoss(): Promise<void> {
+    if (this.status !== "opening")
+      throw new StorageError("CORRUPT", `${this.name} has lost writes since it was opened: restart the node`);
+    const aside = asideOf(this.#path);
+    await keepRotten(`${this.#path}-wal`, UNKNOWN_PLACE, aside, copyFile);
+    await rm(syncedFileOf(this.#path));
+    this.#rottenFiles = await listRotten(aside, this.#location);
   }
 
   /** The thread of the database; another one when it has crashed. */
@@ -101,22 +137,25 @@ class SqliteBackend extends StorageBackend {
     return await this.#starting;
   }
 
-  /** The file's list of free pages says what there is to do. */
+  /** The file itself says what there is to do. After a failure, the next deletion or start goes on. */
   override async reclaimSpace(): Promise<void> {
-    const shrink = async (): Promise<void> => {
-      for (let goesOn = true; goesOn && this.status === "open";) goesOn = await (await this.#live()).call("shrink");
+    const tidy = async (): Promise<void> => {
+      for (let goesOn = true; goesOn && this.status === "open";) goesOn = await (await this.#live()).call("tidy");
     };
-    this.#shrinking ??= shrink()
+    this.#tidying ??= tidy()
       .catch(() => undefined)
-      .finally(() => (this.#shrinking = undefined));
+      .finally(() => (this.#tidying = undefined));
   }
 
   protected override async doClose(): Promise<void> {
-    await this.#shrinking;
+    await this.#tidying;
     try {
       const thread = await this.#live();
-      await thread.call("write", [], new Uint8Array(0), true);
-      await thread.call("close");
+      try {
+        if (this.#hasWritten) await thread.call("write", [], new Uint8Array(0), true);
+      } finally {
+        await thread.call("close");
+      }
     } finally {
       await this.#thread?.terminate();
       this.#thread = undefined;
@@ -138,6 +177,7 @@ class SqliteBackend extends StorageBackend {
     const ops = writes.flatMap((write) => write.ops);
     const sync = writes.some((write) => write.sync);
     const thread = await this.#live();
+    this.#hasWritten = true;
     await thread.call("write", ops.map(packed), valuesOf(ops), sync);
     return [];
   }
@@ -191,17 +231,18 @@ class SqliteBackend extends StorageBackend {
   }
 
   protected override explain(cause: unknown): StorageError | undefined {
-    return explainDiskError(this.name, cause);
+    const { message = "" } = cause as Partial<Error>;
+    if (message.endsWith("by a newer version"))
+      return new StorageError("UNSUPPORTED_FORMAT", `${this.name}: ${message}`);
+    return explainDiskError(this.name, cause, { file: this.#path });
   }
 }
 
-/** SQLite says of what may not be written only that the disk failed. */
-async function checkWritable(path: string): Promise<void> {
+/** Returns whether the file exists. SQLite says of what may not be written only that the disk failed. */
+async function checkWritable(path: string): Promise<boolean> {
   await access(dirname(path), constants.W_OK);
   // Not by opening it: closing a second descriptor would drop SQLite's locks.
-  await access(path, constants.W_OK).catch((error: unknown) => {
-    if (!hasCode(error, "ENOENT")) throw error;
-  });
+  return (await access(path, constants.W_OK).then(() => true, unlessMissing)) ?? false;
 }
 
 function packed(op: Op): PackedOp {

@@ -3,7 +3,7 @@ import type { SqliteEngine } from "./engine.ts";
 
 type Methods = Pick<
   SqliteEngine,
-  "write" | "getMany" | "scanPage" | "logPage" | "logRanges" | "logsPage" | "shrink" | "close"
+  "write" | "getMany" | "scanPage" | "logPage" | "logRanges" | "logsPage" | "tidy" | "lacksCommits" | "close"
 > & {
   open(): void;
 };
@@ -16,7 +16,13 @@ export interface Request {
 
 export type Answer =
   | { readonly id: number; readonly value: unknown }
-  | { readonly id: number; readonly failure: { readonly message: string; readonly code: unknown } };
+  | { readonly id: number; readonly failure: Failure };
+
+export interface Failure {
+  readonly message: string;
+  readonly code: unknown;
+  readonly path?: string;
+}
 
 interface Waiting {
   resolve(value: unknown): void;
@@ -82,8 +88,8 @@ export class SqliteThread {
     this.#waiting.delete(answer.id);
     if (this.#waiting.size === 0) this.#worker.unref();
     if ("value" in answer) return waiting?.resolve(answer.value);
-    const { message, code } = answer.failure;
-    return waiting?.reject(Object.assign(new Error(message), { code }));
+    const { message, ...details } = answer.failure;
+    return waiting?.reject(Object.assign(new Error(message), details));
   }
 
   #fail(error: Error): void {

@@ -1,7 +1,8 @@
 /** The thread of one database: it does one request after the other, and answers each. */
 import { parentPort, workerData } from "node:worker_threads";
-import { SqliteEngine, type SqliteModule } from "./engine.ts";
-import type { Answer, Request } from "./thread.ts";
+import { readingTwice, type SqliteModule } from "./database.ts";
+import { SqliteEngine } from "./engine.ts";
+import type { Answer, Failure, Request } from "./thread.ts";
 
 /** Larger values go over without being copied. */
 const COPIED_BYTES_MAX = 16 << 10;
@@ -12,16 +13,19 @@ let engine: SqliteEngine | undefined;
 
 async function run({ method, args }: Request): Promise<unknown> {
   if (method === "open") {
-    engine = new SqliteEngine((await import(specifier)) as SqliteModule, (workerData as { path: string }).path);
+    const sqlite = (await import(specifier)) as SqliteModule;
+    engine = readingTwice(() => new SqliteEngine(sqlite, (workerData as { path: string }).path));
     return undefined;
   }
   if (engine === undefined) throw new Error("the database is not open");
-  return (engine[method] as (...values: unknown[]) => unknown).apply(engine, args);
+  const task = engine[method] as (...values: unknown[]) => unknown;
+  return readingTwice(() => task.apply(engine, args));
 }
 
-function failure(error: unknown): { message: string; code: unknown } {
+function failure(error: unknown): Failure {
   if (!(error instanceof Error)) return { message: String(error), code: undefined };
-  return { message: error.message, code: "code" in error ? error.code : undefined };
+  const { message, code, path } = error as NodeJS.ErrnoException;
+  return { message, code, ...(path !== undefined && { path }) };
 }
 
 /** The memory of large values in an answer, which then moves instead of being copied. */
