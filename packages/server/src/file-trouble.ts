@@ -1,7 +1,9 @@
 const REASONS: ReadonlyMap<string, string> = new Map([
   ["EACCES", "is not accessible to this user"],
   ["EEXIST", "is not a directory"],
+  ["EIO", "cannot be read or written, because its disk fails: try again, and check the disk"],
   ["EISDIR", "is a directory"],
+  ["EMFILE", "cannot be opened, because the process has too many open files: raise its limit (`ulimit -n`)"],
   ["ENOENT", "does not exist"],
   ["ENOSPC", "has no space left on its disk"],
   ["ENOTDIR", "cannot be, as a part of that path is a file"],

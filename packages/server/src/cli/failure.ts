@@ -99,6 +99,9 @@ export function exitStatus(code: string): number {
 /** The status of what the file system refuses; the rest are paths that the user got wrong. */
 const FILE_STATUS: ReadonlyMap<string, number> = new Map([
   ["EACCES", EXIT.refused],
+  ["EIO", EXIT.unavailable],
+  ["EMFILE", EXIT.unavailable],
+  ["ENFILE", EXIT.unavailable],
   ["ENOSPC", EXIT.unavailable],
   ["EPERM", EXIT.refused],
   ["EROFS", EXIT.refused],

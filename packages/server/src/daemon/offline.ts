@@ -169,7 +169,7 @@ function storedBody(row: CatalogueRow, records: readonly JournalRecord[]): Group
   };
 }
 
-/** Reads everything and changes nothing. `INVALID_OPTIONS` where no node ever ran. */
+/** Reads everything and changes no record. `INVALID_OPTIONS` where no node ever ran. */
 export async function checkDirectory(
   data: string,
   { storage, ...options }: CheckDirectoryOptions = {},
@@ -284,7 +284,11 @@ async function withBackends<R>(
         results.push(await useOne(data, backend, use));
       } catch (error) {
         const isCorrupt = error instanceof StorageError && error.code === "CORRUPT";
-        if (!isCorrupt || mends === MENDS_MAX || !(await mend(backend))) throw error;
+        const isUnreadable =
+          error instanceof StorageError && (error.cause as NodeJS.ErrnoException | undefined)?.code === "EIO";
+        // A read that has failed once is no reason to rewrite files.
+        if (isUnreadable && mends === 0) continue;
+        if (!(isCorrupt || isUnreadable) || mends === MENDS_MAX || !(await mend(backend))) throw error;
       }
     }
   }

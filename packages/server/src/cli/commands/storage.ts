@@ -51,7 +51,8 @@ function checkCommand(program: Command, { streams }: CliContext): void {
     .summary("check a data directory whose node is stopped")
     .description(
       "Verifies the checksums, journals and snapshots of a data directory whose node is stopped. Changes " +
-        "nothing. Exits with status 8 if it finds damage, or a restore that has not finished.",
+        "no record, but opens the engine as a start does, so the directory must be writable. Exits with status 8 " +
+        "if it finds damage, or a restore that has not finished.",
     )
     .addHelpText("after", "\nExample:\n  $ coppice check --data ./a");
   withFleet(withStorage(offline(command))).action(async (options: CheckOptions) => {
