@@ -1,11 +1,12 @@
 // The engines of the sweep, and the directory with which each case begins.
 import { randomBytes } from "node:crypto";
-import { cpSync, mkdirSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type StorageBackend, createNode, lwwMap } from "coppice";
 import { levelStorage } from "coppice/level";
 import { lmdbStorage } from "coppice/lmdb";
 import { sqliteStorage } from "coppice/sqlite";
+import { until } from "../harness/waiting.ts";
 
 /** LevelDB's smallest buffer, so that one write fills it. */
 export const BUFFER_BYTES = 64 << 10;
@@ -46,8 +47,24 @@ export async function makeSeed(name: EngineName, scratch: string, seed: string):
   await using node = await createNode({ types: [map], storage: open(scratch) });
   const orders = await node.open("orders", map);
   for (const key of later) await orders.mutate((it) => it.set(key, noise(2000)), { ack: "sync" });
-  cpSync(scratch, seed, { recursive: true });
+  await until(() => copyAtRest(scratch, seed), 60_000);
   if (name === "sqlite-1") await toFirstFormat(seed);
+}
+
+/** Returns false if the engine has changed its files meanwhile. */
+function copyAtRest(from: string, to: string): boolean {
+  const state = (): string =>
+    readdirSync(from, { recursive: true, encoding: "utf8" })
+      .map((name) => `${name} ${statSync(join(from, name)).size}`)
+      .join();
+  rmSync(to, { recursive: true, force: true });
+  try {
+    const before = state();
+    cpSync(from, to, { recursive: true });
+    return state() === before;
+  } catch {
+    return false;
+  }
 }
 
 interface Sqlite {

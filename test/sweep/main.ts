@@ -67,6 +67,8 @@ interface Sweep {
 async function sweepSeries({ options, lanes, report, signal }: Sweep, series: Series, seed: string): Promise<void> {
   const run = async (lane: Lane, call: number): Promise<number> => {
     const { calls, failed, findings } = await lane.run({ ...series, call }, seed);
+    // The signal has ended the worker too.
+    if (signal.aborted) return calls;
     const command = `npm run sweep -- ${flagsOf(series)} --from ${call} --to ${call}`;
     if (failed !== "") report.count(series.engine, series.error);
     report.note(`${command}: ${failed}`);
@@ -78,7 +80,7 @@ async function sweepSeries({ options, lanes, report, signal }: Sweep, series: Se
   };
   const began = performance.now();
   const counted = await run(lanes[0], 0);
-  if (counted === 0) throw new Error("the shim has seen no call");
+  if (counted === 0 && !signal.aborted) throw new Error("the shim has seen no call");
   const stride = Math.max(1, options.sample > 0 ? Math.ceil(counted / options.sample) : options.stride);
   let next = options.sample > 0 ? 1 + (options.from % stride) : options.from;
   let last = options.to || counted;

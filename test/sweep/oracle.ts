@@ -24,13 +24,11 @@ async function attempt(name: string, look: () => Promise<Finding[]>): Promise<Fi
 /** Does what an operator would: a check, and a start. */
 async function judgeDirectory(engine: EngineName, path: string, contents: Contents): Promise<Finding[]> {
   const reports: string[] = [];
-  {
-    await using backend = ENGINES[engine].open(path);
-    await backend.checkEngine();
-    await backend.open();
-    for (const { place, reason } of (await checkStorage(backend)).findings) reports.push(`${place}: ${reason}`);
-  }
-  await using node = await createNode({ types: [map], storage: ENGINES[engine].open(path), onNotice() {} });
+  await using backend = ENGINES[engine].open(path);
+  await backend.checkEngine();
+  await backend.open();
+  for (const { place, reason } of (await checkStorage(backend)).findings) reports.push(`${place}: ${reason}`);
+  await using node = await createNode({ types: [map], storage: backend, onNotice() {} });
   const { damage = [], degraded, failed } = await node.recover();
   reports.push(...damage.map(({ reason }) => reason), ...reportsOf(node));
   if (degraded.length + failed.length > 0) reports.push("groups are degraded or have failed");

@@ -1,6 +1,7 @@
 // What a program does while its disk fails: a start, writes, a deletion, a backup, a stop with a reclaim, and a restore.
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { type GroupStorage, type Node, createGroupStore, createNode, exportGroups, importGroups } from "coppice";
 import { codeOf } from "../harness/command.ts";
 import type { Finding } from "../harness/report.ts";
@@ -45,14 +46,13 @@ export function reportsOf(node: Node): string[] {
 }
 
 export async function restore(engine: EngineName, path: string, chunks: readonly Uint8Array[]): Promise<void> {
-  await using storage = createGroupStore(ENGINES[engine].open(path));
+  const storage = createGroupStore(ENGINES[engine].open(path));
   await storage.open();
-  await importGroups(
-    storage,
-    (async function* () {
-      yield* chunks;
-    })(),
-  );
+  try {
+    await importGroups(storage, Readable.from(chunks));
+  } finally {
+    await storage.close();
+  }
 }
 
 export class Scenario {

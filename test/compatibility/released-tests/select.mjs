@@ -7,7 +7,7 @@ import { ALL, NONE, needsOf } from "./modules.mjs";
 
 /** Tests of the repository itself, and campaigns that need its build, its tools or browsers. */
 const REPOSITORY =
-  /^test\/(browser|checkers|compatibility|docs|fuzz|newest-libp2p|package|planted-bugs|runbook|simulation|smoke|soak|torture)\//;
+  /^test\/(browser|checkers|compatibility|docs|fuzz|newest-libp2p|package|planted-bugs|runbook|simulation|smoke|soak|sweep|torture)\//;
 /** In a module that knows its own location, such a string leads to files that are free to move. */
 const REPOSITORY_PATH = /(^|\/)(bench|dist|examples|packaging|scripts|src)(\/|$)|docs\/.*\.md$|^package\.json$/;
 const COMMAND_PATH = /\bdist\W+cli\W+main\.js/;
