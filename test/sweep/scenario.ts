@@ -40,9 +40,12 @@ export interface ScenarioEnvironment {
   readonly tell: (change: Partial<Outcome>) => void;
 }
 
-/** What a node reports as damaged or lost. */
-export function reportsOf(node: Node): string[] {
-  return node.conditions().flatMap(({ kind, message }) => (kind === "damaged" ? message : []));
+/** What a node reports as damaged or lost. While reads fail, it rightly calls a group `unread`. */
+export function reportsOf(node: Node, doReadsFail = false): string[] {
+  const conditions = node
+    .conditions()
+    .filter((it) => it.kind === "damaged" && !(doReadsFail && it.damage === "unread"));
+  return conditions.map(({ message }) => message);
 }
 
 export async function restore(engine: EngineName, path: string, chunks: readonly Uint8Array[]): Promise<void> {
@@ -96,7 +99,7 @@ export class Scenario {
       this.#tell({ backup: { chunks, contents } });
     });
     await this.#write(node, "last", 10);
-    for (const report of reportsOf(node)) this.#find("FALSE_REPORT", report);
+    for (const report of reportsOf(node, this.#case.isPermanent)) this.#find("FALSE_REPORT", report);
     await this.#call("stop", () => node.close());
   }
 
