@@ -50,7 +50,13 @@ export async function releaseLogs(path: string, names?: readonly string[]): Prom
 /** Why it is not certain that LevelDB has just read all of these logs. Only its text file `LOG` tells. */
 export async function findDoubt(path: string, logs: readonly string[]): Promise<string | undefined> {
   if (logs.length === 0) return undefined;
-  const text = (await readWhole(join(path, "LOG")))?.toString() ?? "";
+  const doubt = await findDoubtIn(path, "LOG", logs);
+  // Another process renames it before it finds the database locked.
+  return doubt && (await findDoubtIn(path, "LOG.old", logs)) && doubt;
+}
+
+async function findDoubtIn(path: string, file: string, logs: readonly string[]): Promise<string | undefined> {
+  const text = (await readWhole(join(path, file)))?.toString() ?? "";
   const [ignored] = /(?<=ignoring error.*)IO error: .*/i.exec(text) ?? [];
   // The line of the deletion comes last, so it shows that `LOG` is complete.
   const isReplayed = (log: string): boolean =>
@@ -59,11 +65,15 @@ export async function findDoubt(path: string, logs: readonly string[]): Promise<
   return ignored ?? (unconfirmed && `LevelDB has not confirmed that it read ${join(path, unconfirmed)}`);
 }
 
-/** Puts back the logs that an unconfirmed open has consumed, under numbers that LevelDB has yet to replay. */
+/**
+ * Puts back the logs that an unconfirmed open has consumed, under numbers that LevelDB has yet to replay. If that open is still under
+ * way, this fails on its lock, and so leaves its `LOG` alone.
+ */
 export async function putLogsBack(path: string): Promise<void> {
-  if ((await findConsumed(path)).length === 0) return;
+  if (heldAmong((await readdir(path).catch(unlessMissing)) ?? []).length === 0) return;
   const putBack = async (): Promise<void> => {
     const consumed = await findConsumed(path);
+    if (consumed.length === 0) return;
     const numbers = (await readdir(path)).map((name) => Number(/\d+/.exec(name)?.[0] ?? 0));
     let number = numbers.reduce((highest, next) => Math.max(highest, next));
     for (const name of consumed)
@@ -74,12 +84,10 @@ export async function putLogsBack(path: string): Promise<void> {
 }
 
 async function findConsumed(path: string): Promise<readonly string[]> {
-  const names = (await readdir(path).catch(unlessMissing)) ?? [];
-  const held = heldAmong(names);
-  if (held.length === 0) return [];
+  const names = await readdir(path);
   const { lastNumber } = await surveyLogs(path);
   const { firstLog = 0 } = (await parseManifest(path)) ?? {};
-  const current = held.filter((log) => log.lastNumber >= lastNumber);
+  const current = heldAmong(names).filter((log) => log.lastNumber >= lastNumber);
   const isConsumed = ({ log }: HeldLog): boolean => !names.includes(log) || Number.parseInt(log) < firstLog;
   return current.some(isConsumed) ? [...new Map(current.map(({ log, name }) => [log, name])).values()] : [];
 }

@@ -149,7 +149,7 @@ describe("a log that LevelDB skips", () => {
       await level.put("k0", "newer");
     }
     await backend.open();
-    expect(await backend.get("k0")).toHaveLength(5);
+    expect(fs.readFileSync(join(path, "LOG"), "utf8").match(/Recovering log/g)).toHaveLength(1);
     expect(files(".held")).toEqual([]);
   });
 });
