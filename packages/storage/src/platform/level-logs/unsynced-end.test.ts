@@ -171,5 +171,6 @@ it("does not search a log that is synced to its end", async () => {
   const read = vi.spyOn(Object.getPrototypeOf(file) as FileHandle, "read");
   onTestFinished(() => read.mockRestore());
   await cutUnsyncedEnd(join(location, "db"));
-  expect(read).not.toHaveBeenCalled();
+  // Only `synced` and `CURRENT`.
+  expect(read).toHaveBeenCalledTimes(2);
 });
