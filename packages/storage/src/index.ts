@@ -75,7 +75,7 @@ export type { GroupStoreOptions } from "./store/group-store-options.ts";
 export { hashText } from "./hash-text.ts";
 export { inflate } from "./inflate.ts";
 export type { ContentRules } from "./transfer/changed-groups.ts";
-export { type ImportMark, type ImportMarks, UNFINISHED_IMPORT, importMarks } from "./transfer/import-marks.ts";
+export { type ImportMark, type ImportMarks, UNFINISHED_IMPORT, importMarks } from "./store/import-marks.ts";
 export { importGroups, type ImportOptions, type ImportReport, type ImportTarget } from "./transfer/import.ts";
 export { type GroupInspection, inspectGroup, inspectGroups } from "./maintenance/inspect.ts";
 export { memoryStorage } from "./backends/memory.ts";

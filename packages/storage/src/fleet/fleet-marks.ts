@@ -1,5 +1,5 @@
 // Keeps the marks of a fleet's unfinished imports, one record for each, because several imports may run at once.
-import { type ImportMarks, decodeMarks, encodeMarks } from "../transfer/import-marks.ts";
+import { type ImportMarks, decodeMarks, encodeMarks } from "../store/import-marks.ts";
 import { allKept } from "./pages.ts";
 import type { SharedJournal } from "./shared-journal.ts";
 

@@ -38,7 +38,7 @@ import {
 } from "../store/formats/store-keys.ts";
 import { decodeSuperseded } from "../store/formats/superseded.ts";
 import { nextTurn } from "../waiting.ts";
-import { importMarks } from "../transfer/import-marks.ts";
+import { importMarks } from "../store/import-marks.ts";
 
 /** Something that a check found. */
 export interface Finding {

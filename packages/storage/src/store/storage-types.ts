@@ -2,7 +2,7 @@
 import type { LossRecord } from "./loss-record.ts";
 import type { Actor, HybridTime, VersionVector } from "@coppice/crdt";
 import type { GroupId } from "../group-id.ts";
-import type { ImportMarks } from "../transfer/import-marks.ts";
+import type { ImportMarks } from "./import-marks.ts";
 
 /** Two unsigned 32-bit lanes that stand for a group's version vector, type and epoch. */
 export type Digest = readonly [number, number];

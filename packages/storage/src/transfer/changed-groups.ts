@@ -4,7 +4,7 @@ import { decodeGroupKey } from "../group-id.ts";
 import { unpackBody } from "../store/formats/packed-body.ts";
 import type { Digest, GroupCommit, GroupMeta, GroupSnapshot, StoredGroup } from "../store/storage-types.ts";
 import type { Block, BlockRecord } from "./export-format.ts";
-import type { ImportMark } from "./import-marks.ts";
+import type { ImportMark } from "../store/import-marks.ts";
 
 type GroupBlock = Extract<Block, { kind: "group" }>;
 

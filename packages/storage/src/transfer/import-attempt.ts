@@ -1,7 +1,7 @@
 // Marks the storage while one import writes, and recognizes the unfinished imports that this one repeats.
 import { type GroupId, encodeGroupPrefix } from "../group-id.ts";
 import type { GroupStorage } from "../store/storage-types.ts";
-import { type ImportMark, type ImportMarks, importMarks } from "./import-marks.ts";
+import { type ImportMark, type ImportMarks, importMarks } from "../store/import-marks.ts";
 
 export type MarkedTarget = Partial<Pick<GroupStorage, "loadGroups" | "readSecret" | "writeSecret" | "marks">>;
 

@@ -1,5 +1,5 @@
 // Remembers the imports that have begun to write and have not ended, so that a part of a backup does not pass for the whole.
-import type { GroupStorage } from "../store/storage-types.ts";
+import type { GroupStorage } from "./storage-types.ts";
 
 /** A JSON array of {@link ImportMark}. */
 const SECRET = "imports";
