@@ -33,3 +33,7 @@ test("every change reaches its feed, and no key expires early", () => {
   expect(report).toContain("30 of 30 seeds, 0 violations");
   for (const what of ["expired", "refresh", "sink outage"]) expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
 });
+
+test("a removal that a second catch-up by state hides still refreshes its key", () => {
+  expect(simulate("--feeds", "--from", "902109", "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");
+});

@@ -4,7 +4,7 @@ import { Marks } from "./marks.ts";
 
 const ACTOR = createActor(new Uint8Array(8), new Uint8Array(8));
 
-test("each write is postponed once, and a key is named only by its latest mark", () => {
+test("each write is postponed three times, and a key is named only by its latest mark", () => {
   const [marks, vector] = [new Marks(1), new VersionVector()];
   for (const seq of [1, 2, 3]) {
     marks.postpone(100 * seq);
@@ -13,7 +13,9 @@ test("each write is postponed once, and a key is named only by its latest mark",
   }
   const stored = Marks.decode(marks.encode("clock"), "clock") as Marks;
   stored.postpone(400);
-  expect([199, 200, 300, 400].map((time) => stored.versionAt(time).get(ACTOR))).toEqual([0, 1, 2, 3]);
-  stored.dropUntil(200);
-  expect([...stored.refreshedAfter(200)]).toEqual(["key 2", "always", "key 3"]);
+  stored.postpone(500);
+  stored.postpone(600);
+  expect([399, 400, 500, 600].map((time) => stored.versionAt(time).get(ACTOR))).toEqual([0, 1, 2, 3]);
+  stored.dropUntil(400);
+  expect([...stored.refreshedAfter(400)]).toEqual(["key 2", "always", "key 3"]);
 });

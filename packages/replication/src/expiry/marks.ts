@@ -3,6 +3,8 @@ import { type Actor, VersionVector } from "@coppice/crdt";
 import { decodeJson, encodeJson } from "../bytes.ts";
 
 const FORMAT = 1;
+/** Without a limit, a member that often falls behind would never expire a key. */
+const POSTPONEMENTS_MAX = 3;
 
 /** By the time `at`, these events were here. `events` has only the actors that have written since the mark before. */
 interface Mark {
@@ -10,7 +12,8 @@ interface Mark {
   readonly events: Record<Actor, number>;
   /** The keys whose latest event is among these, and has only removed a part of the value. */
   keys?: string[] | undefined;
-  readonly isPostponed?: true;
+  /** How often the lifetime of these events has begun again. Release 0.5.0 has stored `true` for once. */
+  readonly isPostponed?: number | true;
 }
 
 type Stored = [format: number, clockId: string, epoch: number, total: number, marks: Mark[], hasParts?: boolean | null];
@@ -81,16 +84,19 @@ export class Marks {
     return true;
   }
 
-  /** Begins the lifetimes again. That happens once for each write, or a member that often falls behind would never expire a key. */
+  /** Begins the lifetimes again, unless that has happened too often to their writes. */
   postpone(at: number): void {
-    const moved = this.#marks.filter(({ isPostponed }) => !isPostponed);
-    if (moved.length === 0) return;
-    this.#marks.splice(-moved.length, moved.length, {
-      at: Math.max(at, this.latestAt ?? at),
-      events: Object.assign({}, ...moved.map(({ events }) => events)),
-      keys: moved.flatMap(({ keys }) => keys ?? []),
-      isPostponed: true,
-    });
+    const latest = Math.max(at, this.latestAt ?? at);
+    const having = (count: number): Mark[] =>
+      this.#marks.filter(({ isPostponed = 0 }) => Number(isPostponed) === count);
+    const marks = having(POSTPONEMENTS_MAX);
+    for (let count = POSTPONEMENTS_MAX; count > 0; count--) {
+      const moved = having(count - 1);
+      if (moved.length === 0) continue;
+      const events = Object.assign({}, ...moved.map((mark) => mark.events)) as Mark["events"];
+      marks.push({ at: latest, events, keys: moved.flatMap(({ keys }) => keys ?? []), isPostponed: count });
+    }
+    this.#marks = marks;
   }
 
   /** The keys that a removal has refreshed after a time. */
