@@ -27,7 +27,8 @@ test.for(["online", "offline", "silent"])(
     const clock = vi.spyOn(performance, "now").mockImplementation(() => now);
     const line = createServer((near) => {
       near.on("error", () => {});
-      if (peer === "silent") return void near.once("data", () => (now += ALONE_AFTER_MS + 1));
+      // The encryption of a dial may take two round trips, each as long as the wait of a starting node.
+      if (peer === "silent") return void near.once("data", () => (now += 2 * ALONE_AFTER_MS + 1));
       const far = connect(port, "127.0.0.1").on("error", () => {});
       let isAsked = false;
       near.on("data", () => (isAsked = true)).pipe(far);
