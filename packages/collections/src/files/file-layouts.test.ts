@@ -136,6 +136,66 @@ describe("an array within an object", () => {
   });
 });
 
+describe("replace with a file that has no rows", () => {
+  async function replace(name: string, text: string, options: Options): Promise<[unknown, unknown[]]> {
+    await using node = await createNode({});
+    const table = await openTable(node, defineTable({ name: "items", key: "id", schema }));
+    await table.putAll(ROWS);
+    const outcome = await importRows(table, new File([text], name), { replace: true, ...options }).catch(String);
+    return [outcome, [...table.rows()]];
+  }
+  const active: Options["row"] = (line) => (line["State"] === "active" ? { id: line["SKU"], v: 1 } : undefined);
+
+  it.each(['{"data": [], "errors": [{"message": "timeout"}]}', '{"success": false, "data": [ ]}'])(
+    "refuses an empty array beside an error: %s",
+    async (text) => {
+      const refusal = expect.stringMatching(/reports an error.*empty the table/);
+      expect(await replace("a.json", text, { arrayAt: "data" })).toEqual([refusal, ROWS]);
+      expect(await read("a.json", text, { arrayAt: "data" })).toEqual([]);
+    },
+  );
+
+  it.each([
+    ["a.json", '{"error": "rate limited"}'],
+    ["a.json", '{"errors": ["rate limited"]}'],
+    ["a.json", '{"message": "Too many requests"}'],
+    ["a.jsonl", '{"error": "rate limited"}\n'],
+    ["a.csv", "Unauthorized"],
+    ["a.csv", "Rate limit exceeded\n"],
+    ["a.csv", "Too many requests, try again later\n"],
+    ["a.csv", "429,Too Many Requests\n"],
+    ["a.csv", "error;rate limited\n"],
+    ["a.csv", '{"error":"rate limited","code":429}'],
+    ["a.csv", "<html><body>Sorry;later</body></html>"],
+  ])("keeps the table if row gets no row from %s with %j", async (name, text) => {
+    expect(await replace(name, text, { row: active })).toEqual([expect.stringContaining("empty the table"), ROWS]);
+    const counted = expect.objectContaining({ bad: 1, skipped: 0 });
+    expect(await replace(name, text, { row: active, onBad() {} })).toEqual([counted, ROWS]);
+    expect(await read(name, text, { row: active, replace: true })).toEqual([]);
+  });
+
+  it.each<[string, string, Options]>([
+    ["a.json", '{"data": [], "errors": [], "message": "Nothing found"}', { arrayAt: "data" }],
+    ["a.json", '{"SKU": "a", "State": "sold"}', { row: active }],
+    ["a.jsonl", '{"SKU": "a", "State": "sold"}', { row: active }],
+    ["a.jsonl", '{"error": "first"}\n{"error": "second"}\n', { row: active }],
+    ["a.csv", "SKU\n", { row: active }],
+    ["a.csv", "SKU\n", { row: ({ SKU }) => ({ id: SKU }) }],
+    ["a.csv", "SKU, State\n", { row: active }],
+    ["a.csv", "Kind\nsold\n", { row: active }],
+  ])("empties the table for %s with %j", async (name, text, options) => {
+    expect(await replace(name, text, options)).toEqual([expect.objectContaining({ bad: 0 }), []]);
+  });
+
+  it.each<[string, Options?]>([["No;Item;Error rate\n"], ["ID"], ["Article\n", { columns: ["Article"], fromLine: 2 }]])(
+    "does not call row for a header alone: %j",
+    async (text, options) => {
+      const row = (): never => expect.unreachable();
+      expect(await replace("a.csv", text, { row, ...options })).toEqual([expect.objectContaining({ bad: 0 }), []]);
+    },
+  );
+});
+
 describe("the options columns and fromLine", () => {
   const columns = ["id", "v"];
   it.each<[string, Options]>([

@@ -29,6 +29,8 @@ import { type DateOptions, styleOf } from "./file-style.ts";
 import { type FileFormat, checkCsvOptions, checkLayout, formatOf } from "./format.ts";
 import { type HashedFile, openHashed } from "./hashed-file.ts";
 import { checkDecoded } from "./json-row.ts";
+import { mayReportFailure } from "./json-wrapper.ts";
+import { seemsMessage } from "./lone-header.ts";
 import { mergedCells, suitsField } from "./merged-cells.ts";
 import { invalidFile } from "./opened-file.ts";
 import { readCsv } from "./read-csv.ts";
@@ -205,6 +207,14 @@ interface CheckedLine {
   readonly cells: AnyRow | undefined;
 }
 
+/** A line that may stand for missing rows: a truncated one, a wrapper, or the report of an error. */
+interface DoubtedLine {
+  readonly at: Position;
+  readonly reason: string;
+  /** Otherwise the option `row` has skipped it. */
+  readonly isHeader?: true;
+}
+
 /** One file on its way into a table. */
 class Import {
   readonly #table: OpenTable;
@@ -216,8 +226,7 @@ class Import {
   readonly #spared: SparedRows;
   readonly #keys = new Set<string>();
   readonly #ignored = new Set<string>();
-  /** A line that the option `row` has skipped, and that may stand for missing rows: a truncated one, or a wrapper. */
-  #doubted: { readonly at: Position; readonly reason: string } | undefined;
+  #doubted: DoubtedLine | undefined;
   readonly #habits: FieldHabits = new Map();
   readonly #readers: FileReaders;
   /** Follows the reason for a field that the option `row` has left without a value. */
@@ -225,6 +234,8 @@ class Import {
   /** The only object of a JSON file, if it has proved to be a row. `row` is not called again for it. */
   #sole: FileLine | [] | undefined;
   #isCsv = false;
+  /** Whether the file is a single object of JSON. */
+  #hasOneObject = false;
   #written = 0;
   #bad = 0;
   #skipped = 0;
@@ -364,7 +375,7 @@ class Import {
   /** Refuses a doubted line if rows would be deleted: nothing tells a footer from a cut before those rows. */
   #checkSkipped(): void {
     if (this.#doubted === undefined || !this.#lacksRows()) return;
-    this.#skipped--;
+    if (this.#doubted.isHeader !== true) this.#skipped--;
     this.#refuse(this.#doubted.at, this.#doubted.reason);
   }
 
@@ -414,6 +425,8 @@ class Import {
       // Only if this is the whole file, so that no later line can contradict it.
       if (isCsv && isFirst && found.length < ROWS_PER_TURN && !stops(found.at(-1)))
         this.#style.presumedMarks &&= /[.,]/;
+      if (found.length > 0 && this.#doubted?.isHeader === true) this.#doubted = undefined;
+      this.#hasOneObject = !isCsv && isFirst && found.length === 1 && found[0]?.item === undefined;
       isFirst = false;
       this.#readers.begin(found);
       const lines = found.flatMap(
@@ -439,6 +452,7 @@ class Import {
       columns,
       fromLine,
       arrayAt,
+      replace = false,
       row,
       wholeRows: isIntact,
       signal,
@@ -449,7 +463,7 @@ class Import {
     if (format === "json") {
       const [{ keyFields }, file] = [this.#definition, this.#file.name];
       const isRow = (line: FileLine): boolean => this.#isSoleRow(line);
-      return yield* readJsonFile(text, { file, isMapped: row !== undefined, arrayAt, keyFields, isRow });
+      return yield* readJsonFile(text, { file, isMapped: row !== undefined, arrayAt, replace, keyFields, isRow });
     }
     const onHeader = (mark: string, skipped: number, header: Cells): void => {
       const remedy = columns === undefined ? `; if line ${header.line} is not the header, set the option fromLine` : "";
@@ -457,6 +471,7 @@ class Import {
         this.#columnsHint = `; the option row gets the columns ${listOfNames(header.cells)}${remedy}`;
       if (!mark.startsWith(",")) this.#style.presumedMarks = undefined;
       this.#skipped += skipped;
+      if (replace && row !== undefined && columns === undefined) this.#doubtHeader(header, mark, String(row));
     };
     const wanted = row === undefined ? this.#definition.keyFields : undefined;
     const fields = row === undefined ? [...this.#fields, ...this.#definition.fieldNames] : [];
@@ -468,6 +483,15 @@ class Import {
       if (error instanceof CsvTrouble) throw invalidFile(this.#file.name, error.line, error.message, error);
       throw error;
     }
+  }
+
+  /** With the option `row`, any line passes for a header. The doubt ends with the first line after it. */
+  #doubtHeader({ line, cells }: Cells, delimiter: string, source: string): void {
+    const { keyFields, fieldNames } = this.#definition;
+    if (!seemsMessage(cells, delimiter, [...keyFields, ...this.#fields, ...fieldNames], source)) return;
+    const remedy = `if it is one, set the options columns and fromLine: ${line + 1}`;
+    const reason = `seems to be a message rather than a header, and no row follows, which would empty the table; ${remedy}`;
+    this.#doubted = { at: { line }, reason, isHeader: true };
   }
 
   /** Whether an object that looks like a wrapper yields a row. Its errors then stand, and so does skipping it. */
@@ -520,7 +544,7 @@ class Import {
           at: found,
           reason: `${found.cut}; if it is complete, add a line end or set the option wholeRows`,
         };
-      else if (found.mayHideRows === true)
+      else if (found.mayHideRows === true || (replace && this.#hasOneObject && mayReportFailure(found.row)))
         this.#doubted = {
           at: found,
           reason: "is the file's only object, and the option row skips it, which would empty the table",

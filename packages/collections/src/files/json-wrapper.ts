@@ -15,6 +15,13 @@ function isFailure(path: string, json: string): boolean {
   return /^(?:status|status_?code|code|result)$/i.test(name) && /^"?(?:[45]\d\d"?$|err|fail)/i.test(json);
 }
 
+/** Whether a parsed object reports an error, or may do so. */
+export function mayReportFailure(object: object): boolean {
+  const wrapper = new JsonWrapper();
+  wrapper.read(JSON.stringify(object, (_, part: unknown) => (typeof part === "bigint" ? String(part) : part)));
+  return wrapper.failure !== undefined;
+}
+
 /** Follows the members of one object, and of the objects within it, through a text that comes in parts. */
 export class JsonWrapper {
   /** The names of its own members. */
@@ -49,6 +56,11 @@ export class JsonWrapper {
   /** The paths of the arrays that could hold rows: those that begin with an object or an array, or are empty. */
   get possible(): string[] {
     return [...this.arrays].flatMap(([path, first]) => ("{[]".includes(first) && !ERROR.test(path) ? path : []));
+  }
+
+  /** The member that reports an error. A `message` does not count, because it may say that nothing was found. */
+  get certainFailure(): string | undefined {
+    return this.#failure;
   }
 
   /** The member that reports an error, or may do so. */

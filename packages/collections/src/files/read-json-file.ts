@@ -12,6 +12,8 @@ export interface JsonOptions {
   readonly file: string;
   readonly isMapped: boolean;
   readonly arrayAt: string | undefined;
+  /** Whether the rows that the file lacks are deleted. */
+  readonly replace: boolean;
   readonly keyFields: readonly string[];
   /** Whether the only object of the file yields a row, although it lacks a key field. */
   isRow(line: FileLine): boolean;
@@ -99,6 +101,9 @@ async function* unwrap(parts: AsyncIterable<string>, path: string, options: Json
   }
   if (wrapper.state === "open") throw broken("lacks the } of its object: the file seems to be truncated");
   if (!wrapper.arrays.has(path)) throw broken(`has no array at ${JSON.stringify(path)}: ${remedy(wrapper)}`);
+  const { certainFailure } = wrapper;
+  if (options.replace && certainFailure !== undefined && wrapper.arrays.get(path) === "]")
+    throw broken(`reports an error in ${JSON.stringify(certainFailure)} and has no rows, which would empty the table`);
 }
 
 function remedy({ possible }: JsonWrapper): string {
