@@ -72,6 +72,18 @@ test("an unsent deletion prevents erasing", async () => {
   await expect(eraseClient(node)).rejects.toMatchObject(REFUSED);
 });
 
+test.for(["another device", "the client"])("a deletion by %s of an open group permits erasing", async (author) => {
+  await using application = new Application();
+  for (const user of ["ann", "bob"]) application.grant(user, ID, "delete");
+  const { node } = await offlineWriter(application, memoryStorage());
+  await node.connect("memory:/server-clients");
+  await expect.poll(stateOf(node)).toMatchObject({ hasUnsent: false });
+  await (author === "the client" ? node : await application.client("bob")).delete(ID);
+  await expect.poll(() => [...node.groups()]).toEqual([]);
+  await expect.poll(stateOf(node)).toMatchObject({ hasUnsent: false });
+  await expect(eraseClient(node)).resolves.toBeUndefined();
+});
+
 test("unsent writes of an earlier run prevent erasing, unless it is forced", async () => {
   await using application = new Application();
   const storage = levelStorage(temporaryDirectory());

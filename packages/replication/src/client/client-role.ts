@@ -98,6 +98,12 @@ class ClientRole extends LocalRole {
     await new Promise((resolve) => this.#link.outbox.whenSaved(resolve));
   }
 
+  /** The next start would take a tombstone for an unsent deletion, so the confirmed ones go although they are open. */
+  override checkpoint(): Promise<void> {
+    this.#link.writes.epochs.dropTombstones(() => false);
+    return super.checkpoint();
+  }
+
   protected override hold(key: string): () => void {
     return this.#link.hold(key);
   }

@@ -805,7 +805,9 @@ export class ServerLink implements CoreRole {
   sweep(): void {
     const { selection, groups, storage } = this.#core;
     const { levels, acknowledgements } = this.#environment;
-    this.writes.epochs.dropTombstones((key) => this.#held.has(key) || acknowledgements.isWaiting({ key }));
+    this.writes.epochs.dropTombstones(
+      ({ key, handles }) => handles > 0 || this.#held.has(key) || acknowledgements.isWaiting({ key }),
+    );
     if (storage.isIdle && storage.failure === undefined) this.writes.sweep();
     for (const key of selection.selections.groups) {
       // The clock may have been years ahead at the revocation.

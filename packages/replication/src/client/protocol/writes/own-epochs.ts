@@ -1,4 +1,5 @@
 // Tracks which of a client's deletions its server has.
+import type { Group } from "../../../core/directory/group.ts";
 import type { GroupTable } from "../../../core/lifecycle/group-table.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { GroupRef } from "../../../core/wire/messages.ts";
@@ -60,12 +61,12 @@ export class OwnEpochs {
   }
 
   /** Removes tombstones that the server has: only it can say whether the group was created again. */
-  dropTombstones(isHeld: (key: string) => boolean): void {
+  dropTombstones(isInUse: (group: Group) => boolean): void {
     for (const [key, epoch] of this.#epochs) {
       const group = this.#core.groups.get(key);
       if (group !== undefined && group.epoch > epoch) continue;
       if (group?.phase === "deleted") {
-        if (group.handles > 0 || isHeld(key)) continue;
+        if (isInUse(group)) continue;
         this.#table.forget(group, () => {});
       }
       this.#epochs.delete(key);
