@@ -1,8 +1,9 @@
 // Sets aside what a device may read of a group when a checkpoint that it cannot decrypt replaces it. The replicated state
 // cannot keep those boxes, since it must be equal on all nodes. The device shows the copy until the key arrives.
 import { type AnyCrdtType, type SealedState, sealedLog, sealedState } from "@coppice/crdt";
-import { type SupersededState, formatGroupId } from "@coppice/storage";
+import { type SupersededState, decodeGroupKey, formatGroupId } from "@coppice/storage";
 import type { Group } from "../core/directory/group.ts";
+import { spansRestore } from "../core/group/restored-epoch.ts";
 import type { Driver } from "../node/driver.ts";
 import { removeSuperseded } from "../node/remove-superseded.ts";
 import { FIRST_SERIAL, FIRST_UNREAD_SERIAL, isCopy } from "../replica/copy-serials.ts";
@@ -21,6 +22,27 @@ export class ReadableCopies {
     this.#driver = driver;
     this.#keys = keys;
     if (driver.core.role.deletions !== undefined) this.#followDeletions();
+    else if (driver.serverLink !== undefined) this.#followServer();
+  }
+
+  /** No change of a group tells that the server has confirmed its tombstone, or that the client has forgotten it. */
+  #followServer(): void {
+    const { core, subscriptions, setAside } = this.#driver;
+    let checked = new Map<string, number | undefined>();
+    subscriptions.ticks.add(() => {
+      const former = checked;
+      checked = new Map(setAside.conflicts(core.groups).map((key) => [key, this.#settledEpoch(key)]));
+      for (const [key, epoch] of checked) if (epoch !== former.get(key)) this.#dropDeleted(key).catch(() => {});
+    });
+  }
+
+  /** The epoch before which a group is deleted for good. Undefined if there is none, or the server may still refuse the deletion. */
+  #settledEpoch(key: string): number | undefined {
+    const { core, serverLink } = this.#driver;
+    const group = core.groups.view(key);
+    if (serverLink === undefined) return core.role.deletions?.has(key) === true ? group?.epoch : undefined;
+    if (group === undefined) return Infinity;
+    return serverLink.writes.epochs.owes(group) ? undefined : group.epoch;
   }
 
   #followDeletions(): void {
@@ -42,16 +64,20 @@ export class ReadableCopies {
   /** A deletion takes the copies of its epoch along, unless it has spared that epoch's state, of which they are the readable part. */
   async #dropDeleted(key: string): Promise<void> {
     const driver = this.#driver;
-    if (driver.core.role.deletions?.has(key) !== true) return;
+    if (this.#settledEpoch(key) === undefined) return;
     await driver.setAside.load();
-    const group = driver.core.groups.view(key);
-    if (group === undefined || !driver.setAside.keys.includes(key)) return;
-    const [{ id, epoch: present }, states] = [group, [] as SupersededState[]];
+    const present = this.#settledEpoch(key);
+    if (present === undefined || !driver.setAside.keys.includes(key)) return;
+    const [id, states] = [decodeGroupKey(key), [] as SupersededState[]];
     for await (const page of (await driver.committed()).listSuperseded({ id })) states.push(...page);
     driver.core.pipeline.check();
     const spared = new Set(states.filter((state) => !isCopy(state)).map(({ epoch }) => epoch));
+    // A client has no record of deletions, and a restore is none.
+    const isRestored = (epoch: number): boolean =>
+      driver.serverLink !== undefined && present !== Infinity && spansRestore(epoch, present);
     for (const { epoch, serial } of states)
-      if (epoch < present && !spared.has(epoch)) await removeSuperseded(driver, id, epoch, serial);
+      if (epoch < present && !spared.has(epoch) && !isRestored(epoch))
+        await removeSuperseded(driver, id, epoch, serial);
     driver.tellTick();
   }
 
