@@ -10,9 +10,8 @@ const hasCompiler = process.platform === "linux" && spawnSync("cc", ["--version"
 const hasSqlite = isBuiltin("node:sqlite") || Boolean(process.env["COPPICE_NEWER_NODE"]);
 const shift = firstSeed() + 7 * Number(process.env["COPPICE_TEST_TURN"] ?? 0);
 
-// The package lmdb ends the process after a failed open or write: see "Failing each I/O call" in docs/internals/verification.md.
 const slices = ["level", "lmdb", "sqlite", "sqlite-1"].flatMap((engine) =>
-  (engine === "lmdb" ? ["KILL"] : ["EIO", "ENOSPC", "EMFILE", "KILL"]).map((error) => ({ engine, error })),
+  ["EIO", "ENOSPC", "EMFILE", "KILL"].map((error) => ({ engine, error })),
 );
 
 test.for(slices)("$engine survives $error at some of its calls", async ({ engine, error }, { skip }) => {

@@ -26,13 +26,14 @@ import {
   logKey,
   logRange,
   logsRange,
+  MARKER_KEY,
   valueRange,
   isLongRange,
   readLogsByKey,
 } from "../flat-keys.ts";
-import { inTurns } from "../../in-turns.ts";
 import { makePrivateDirectory } from "../../platform/private-file.ts";
 import { loadLmdb } from "../../platform/load-engine.ts";
+import { nextTurn } from "../../waiting.ts";
 import { checkDataFile } from "./data-file.ts";
 import { checkPages } from "./page-check.ts";
 import { type LmdbSize, pagesNeeded } from "./pages-needed.ts";
@@ -81,10 +82,16 @@ class LmdbBackend extends StorageBackend {
   readonly #mapBytes: number | undefined;
   readonly #files: SecretFiles | undefined;
   readonly #lock: DirectoryLock;
+  #path = "";
   #database: Database | undefined;
   #space: ReservedFile | undefined;
   /** False for a tool that only reads, perhaps a damaged file. */
   #mayShrink = false;
+  /** After a failed write of its header, the engine refuses everything until it is opened again. */
+  #needsReopen = false;
+  #reopening: Promise<void> | undefined;
+  /** Settles when no check holds a transaction. */
+  #checks: Promise<unknown> = Promise.resolve();
   readonly #writes = new CommitQueue<readonly Op[]>((writes) => this.#commit(writes));
 
   constructor(location: string, mapBytes: number | undefined) {
@@ -101,7 +108,8 @@ class LmdbBackend extends StorageBackend {
   }
 
   protected override async doOpen(): Promise<void> {
-    const { open: openLmdb } = await loadLmdb();
+    // A missing package must not leave a directory.
+    await loadLmdb();
     const path = await prepareDirectory(this.#location, "lmdb");
     await this.#lock.take();
     try {
@@ -110,20 +118,41 @@ class LmdbBackend extends StorageBackend {
       await readers.reserve(READERS_BYTES);
       this.#space = await ReservedFile.open(join(path, "data.mdb"));
       await checkDataFile(this.#space.handle, this.name);
-      this.#database = openLmdb<Uint8Array, string>({
-        path,
-        encoding: "binary",
-        compression: false,
-        // With overlapping syncs a commit is acknowledged before it is on the disk.
-        overlappingSync: false,
-        // Its batches have promises that nobody can reach, and that reject when a commit fails.
-        eventTurnBatching: false,
-        ...(this.#mapBytes !== undefined && { mapSize: this.#mapBytes }),
-      });
+      await this.#openEngine(path);
     } catch (error) {
       await this.#release();
       throw error;
     }
+  }
+
+  async #openEngine(path: string): Promise<void> {
+    const { open: openLmdb } = await loadLmdb();
+    this.#path = path;
+    this.#database = openLmdb<Uint8Array, string>({
+      path,
+      encoding: "binary",
+      compression: false,
+      // With overlapping syncs a commit is acknowledged before it is on the disk.
+      overlappingSync: false,
+      // Its batches have promises that nobody can reach, and that reject when a commit fails.
+      eventTurnBatching: false,
+      ...(this.#mapBytes !== undefined && { mapSize: this.#mapBytes }),
+    });
+    this.#needsReopen = false;
+  }
+
+  /** If the engine cannot be opened again, this rejects, and the next call tries anew. */
+  async #usable(): Promise<Database> {
+    if (this.#needsReopen) await (this.#reopening ??= this.#reopen().finally(() => (this.#reopening = undefined)));
+    return this.#open();
+  }
+
+  async #reopen(): Promise<void> {
+    await this.#checks;
+    const database = this.#database;
+    this.#database = undefined;
+    await database?.close();
+    await this.#openEngine(this.#path);
   }
 
   override async reclaimSpace(): Promise<void> {
@@ -131,8 +160,10 @@ class LmdbBackend extends StorageBackend {
   }
 
   protected override async doClose(): Promise<void> {
-    if (this.#mayShrink) await shrinkOnClose(this.#open(), join(this.#location, "lmdb")).catch(() => undefined);
-    this.#mayShrink = false;
+    await this.#reopening?.catch(() => undefined);
+    const mayShrink = this.#mayShrink && !this.#needsReopen;
+    this.#mayShrink = this.#needsReopen = false;
+    if (mayShrink) await shrinkOnClose(this.#open(), join(this.#location, "lmdb")).catch(() => undefined);
     await this.#release();
   }
 
@@ -149,14 +180,13 @@ class LmdbBackend extends StorageBackend {
   }
 
   protected override async doCheck(signal: AbortSignal | undefined): Promise<void> {
-    if (this.#space === undefined) return;
+    const space = this.#space;
+    if (space === undefined) return;
     // What a transaction sees is not written over while it lasts.
-    const transaction = this.#open().useReadTransaction();
-    try {
-      await checkPages(this.#space.handle, this.name, signal);
-    } finally {
-      transaction.done();
-    }
+    const transaction = (await this.#usable()).useReadTransaction();
+    const check = checkPages(space.handle, this.name, signal).finally(() => transaction.done());
+    this.#checks = Promise.allSettled([this.#checks, check]).then(() => undefined);
+    await check;
   }
 
   protected override async doWrite(ops: readonly Op[]): Promise<void> {
@@ -167,7 +197,7 @@ class LmdbBackend extends StorageBackend {
   async #commit(writes: readonly (readonly Op[])[]): Promise<readonly unknown[]> {
     const ops = writes.flat();
     if (ops.length === 0) return [];
-    const database = this.#open();
+    const database = await this.#usable();
     const size = database.getStats() as LmdbSize;
     await this.#space?.reserve((size.lastPageNumber + 1 + pagesNeeded(ops, size)) * size.pageSize);
     const commit = database.batch(() => {
@@ -177,23 +207,24 @@ class LmdbBackend extends StorageBackend {
     try {
       await commit;
     } catch (error) {
+      this.#needsReopen = !isReadable(database);
       throw await reasonOf(error);
     }
     return [];
   }
 
   protected override async doGetMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
-    const database = this.#open();
+    const database = await this.#usable();
     return keys.map((key) => copy(database.getBinary(key)));
   }
 
   protected override async *doScan(range: ScanRange): AsyncGenerator<readonly Entry[]> {
     const { limit, values } = range;
-    yield* inTurns(this.#pages(valueRange(range.prefix, range.after), values, limit));
+    yield* this.#pages(valueRange(range.prefix, range.after), values, limit);
   }
 
   protected override async *doReadLog(log: string, from: number): AsyncGenerator<readonly LogEntry[]> {
-    for await (const page of inTurns(this.#pages(logRange(log, from), true, Number.MAX_SAFE_INTEGER))) {
+    for await (const page of this.#pages(logRange(log, from), true, Number.MAX_SAFE_INTEGER)) {
       yield page.flatMap(({ key, value }) => logEntry(log, key, value));
     }
   }
@@ -208,13 +239,13 @@ class LmdbBackend extends StorageBackend {
   }
 
   async *#keys(range: KeyRange): AsyncGenerator<string[]> {
-    for await (const page of inTurns(this.#pages(range, false, Number.MAX_SAFE_INTEGER))) {
+    for await (const page of this.#pages(range, false, Number.MAX_SAFE_INTEGER)) {
       yield page.map(({ key }) => key);
     }
   }
 
   /** Each page is a range of its own: a cursor held over turns of the event loop would keep old pages from reuse. */
-  *#pages(range: KeyRange, values: boolean, limit: number): Generator<Entry[]> {
+  async *#pages(range: KeyRange, values: boolean, limit: number): AsyncGenerator<Entry[]> {
     let { from: start, inclusive } = range;
     let left = limit;
     while (left > 0) {
@@ -224,9 +255,14 @@ class LmdbBackend extends StorageBackend {
         end: range.upto,
         limit: Math.min(left, PAGE_ENTRIES_MAX),
       };
-      const page = [...(values ? this.#entries(options) : this.#open().getKeys(options).map(keyOnly))];
+      const database = await this.#usable();
+      // A range is empty if its transaction cannot begin. A read of one key throws the error.
+      database.getBinaryFast(MARKER_KEY);
+      const page = [...(values ? this.#entries(database, options) : database.getKeys(options).map(keyOnly))];
       const last = page.at(-1);
       if (last === undefined) return;
+      // Others do not wait for all pages.
+      if (left < limit) await nextTurn();
       yield page;
       left -= page.length;
       start = last.key;
@@ -234,9 +270,9 @@ class LmdbBackend extends StorageBackend {
     }
   }
 
-  *#entries(options: RangeOptions): Generator<Entry> {
+  *#entries(database: Database, options: RangeOptions): Generator<Entry> {
     let bytes = 0;
-    for (const { key, value } of this.#open().getRange(options)) {
+    for (const { key, value } of database.getRange(options)) {
       yield { key, value: copy(value) ?? NO_VALUE };
       bytes += value.length;
       if (bytes >= PAGE_BYTES) return;
@@ -271,6 +307,17 @@ function* apply(database: Database, op: Op): Generator<Promise<boolean>> {
   else if (op.op === "del") yield database.remove(op.key);
   else if (op.op === "append") yield database.put(logKey(op.log, op.seq), op.value);
   else for (let seq = op.from; seq < op.upto; seq++) yield database.remove(logKey(op.log, seq));
+}
+
+/** Most failed commits leave the engine readable. Closing it then would end reads too, while the disk refuses an open. */
+function isReadable(database: Database): boolean {
+  try {
+    database.resetReadTxn();
+    database.getBinaryFast(MARKER_KEY);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** A failed commit rejects with a general error, which holds a promise that rejects with the reason. */
