@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { readFile, readdir, stat, writeFile } from "node:fs/promises";
+import { mkdir, readFile, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { Daemon, coppice, temporaryDirectory, until } from "./daemon.test-support.ts";
@@ -276,6 +276,20 @@ test("a terminal that is closed stops its node in order", { tags: "deep" }, asyn
   const daemon = await Daemon.start(await temporaryDirectory());
   expect(await daemon.stop("SIGHUP")).toMatchObject({ status: 0 });
   expect(daemon.events).toContain("stopped");
+});
+
+test("a node that cannot change its own files stores its writes and exits", { tags: "deep" }, async () => {
+  const data = await temporaryDirectory();
+  const daemon = await Daemon.start(data, "--durability", "snapshot", "--snapshot-interval", "off");
+  await coppice(["add", "n", "3", "--ack", "memory", "--data", data]);
+  // Not even root can replace a directory with a file, or remove it as one.
+  const files = ["endpoint.json", "members.json"].map((name) => join(data, name));
+  for (const file of files) await rm(file, { force: true }).then(() => mkdir(file));
+  expect(await daemon.stop()).toMatchObject({ status: 0 });
+  expect(daemon.events).toContain("endpoint-kept");
+  for (const file of files) await rm(file, { recursive: true });
+  await Daemon.start(data);
+  expect((await coppice(["get", "n", "--data", data])).out).toBe("3\n");
 });
 
 test("a signal that a runner passes on twice is one request", { tags: "deep" }, async () => {

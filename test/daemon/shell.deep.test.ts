@@ -1,6 +1,8 @@
 import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { lstat, readFile, symlink, writeFile } from "node:fs/promises";
+import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -74,6 +76,22 @@ describe.skipIf(!existsSync(FULL))("output to a full disk", () => {
     const ended = new Promise((resolve) => child.on("exit", resolve));
     child.kill("SIGTERM");
     expect(await ended).toBe(0);
+  });
+
+  test("does not end a relay", async () => {
+    const spare = createServer().listen(0, "127.0.0.1");
+    await once(spare, "listening");
+    const http = `127.0.0.1:${(spare.address() as AddressInfo).port}`;
+    await once(spare.close(), "close");
+    const flags = `--data "$A" --listen /ip4/127.0.0.1/tcp/0 --allow-any --http ${http}`;
+    const line = `exec ${process.execPath} ${COMMAND} relay ${flags} >${FULL} 2>&1`;
+    const env = { ...process.env, A: await temporaryDirectory() };
+    const child = spawn("bash", ["-c", line], { env, stdio: "ignore" });
+    onTestFinished(() => void child.kill("SIGKILL"));
+    const ended = once(child, "exit");
+    await until(() => fetch(`http://${http}/v1/live`).then(Boolean, () => child.exitCode !== null));
+    child.kill("SIGTERM");
+    expect(await ended).toEqual([0, null]);
   });
 });
 

@@ -3,7 +3,7 @@ import { exitStatus } from "./failure.ts";
 import { run } from "./program.ts";
 
 const args = process.argv.slice(2);
-const isDaemon = args[0] === "start";
+const isDaemon = args[0] === "start" || args[0] === "relay";
 
 // A reader that has seen enough (`| head`) ends a command. A daemon goes on, whether nobody listens or the disk of its log
 // is full.

@@ -176,7 +176,10 @@ export async function runDaemon(options: DaemonOptions, log: Log, stop: AbortSig
       await gateway?.close();
     }
   } finally {
-    await removeEndpoint(options.data);
+    // On a read-only disk the file stays, as it does after a kill.
+    await removeEndpoint(options.data).catch(({ message }: Error) =>
+      log("warn", "endpoint-kept", `endpoint.json was not removed: ${message}`),
+    );
     await node.close().finally(() => lost.signal.throwIfAborted());
   }
   log("info", "stopped", "stopped");
