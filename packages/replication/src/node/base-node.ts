@@ -231,7 +231,8 @@ export class BaseNode implements AsyncDisposable {
   /**
    * Removes the local copy of a group, which is fetched again when it is opened. It requires the option `replicate`.
    * Rejects with `NOT_REPLICATED` while the group has local writes that no peer is known to have, `INVALID_OPTIONS`
-   * while it is open or pinned, `UNKNOWN_GROUP`, `GROUP_DEGRADED` or `CLOSED`.
+   * while it is open or pinned, `UNKNOWN_GROUP`, `GROUP_DEGRADED` or `CLOSED`. After `STORAGE_FAILED` the copy is removed
+   * once the storage accepts writes again.
    */
   async forget(id: GroupId): Promise<void> {
     this.#driver.checkOpen();

@@ -92,7 +92,7 @@ export class LocalRole implements Role {
       core.register(type);
       type.encryption?.attend?.(driver);
       const removal = this.#pins.removal(key);
-      if (removal !== undefined) await removal;
+      if (removal !== undefined) await abortable(removal, signal);
       const isUnknownToAll = this.needsProbe(key) && (await this.probe(key, type.name, signal));
       const needed = recreate && core.groups.get(key)?.phase === "deleted" ? "delete" : "read";
       const permitted = this.permit({ id, key }, needed, signal);

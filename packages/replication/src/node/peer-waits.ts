@@ -1,4 +1,5 @@
 // Waits for what the peers have. One watcher of the links serves all callers, since thousands may wait at once.
+import { abortable } from "@coppice/storage/basics";
 import type { Group } from "../core/directory/group.ts";
 import type { Peer } from "../core/peers/peer.ts";
 import { waitFor } from "../waiting.ts";
@@ -9,6 +10,8 @@ import type { Driver } from "./driver.ts";
 export const ALONE_AFTER_MS = 2000;
 /** A device that has just accepted a code is reachable, but a link through a relay takes several round trips. */
 const AFTER_PAIRING_MS = 10_000;
+/** How long a member whose storage fails waits for the end of a response that may be under way. */
+const UNSTORED_MS = 1000;
 
 /** What a role knows about its links beyond the core's peers. */
 export interface LinkConditions {
@@ -40,6 +43,8 @@ export class PeerWaits {
     const driver = this.#driver;
     if (driver.options.transport === undefined) return;
     const hasSource = (): boolean => this.expectsLink() || this.peers((peer) => peer.replicates(group)).length > 0;
+    const [{ pipeline }, { subscriptions }] = [driver.core, driver];
+    const isWithheld = (): boolean => !group.isCompared && pipeline.withholds(group);
     // A group below a selected prefix arrives before its level.
     while (group.isCompared ? this.#conditions.expectsLevel(group.key) : hasSource()) {
       driver.checkOpen();
@@ -47,11 +52,25 @@ export class PeerWaits {
       if (group.handles === 0 && !driver.core.selection.replicates(group.key)) return;
       this.#conditions.checkServed(group);
       if (!group.isCompared) driver.core.prioritize(group);
-      await this.wait(signal, (wake) => [
-        driver.subscriptions.watchMoves(group, wake),
-        driver.subscriptions.watchAccess(group, wake),
-      ]);
+      if (isWithheld()) await this.#awaitStorage(group, signal);
+      else
+        await this.wait(signal, (wake) => [
+          subscriptions.watchMoves(group, wake),
+          subscriptions.watchAccess(group, wake),
+          ...(pipeline.failure === undefined ? [] : [subscriptions.ticks.add(() => isWithheld() && wake())]),
+        ]);
     }
+  }
+
+  /**
+   * A member cannot ask about a group with events that it has failed to store, because its request would confirm them. Rejects
+   * with `STORAGE_FAILED`, unless an earlier request completes the comparison, or one more commit succeeds.
+   */
+  async #awaitStorage(group: Group, signal: AbortSignal | undefined): Promise<void> {
+    const driver = this.#driver;
+    const begin = (done: () => void): (() => void) => driver.subscriptions.watchMoves(group, () => done());
+    await waitFor({ environment: driver, timeoutMs: UNSTORED_MS, signal, begin });
+    if (!group.isCompared) await abortable(driver.settled(), signal);
   }
 
   /** The linked peers that pass a test, and those that have not said yet what they replicate. */
@@ -96,7 +115,8 @@ export class PeerWaits {
     const driver = this.#driver;
     const stateOfLinks = (): string => {
       const peers = [...driver.core.peers.values()].map((peer) => [peer.id, !peer.hello, peer.selections.size]);
-      return [this.expectsLink(), this.#conditions.servingState(), peers].join();
+      const isFailing = driver.core.pipeline.failure !== undefined;
+      return [this.expectsLink(), this.#conditions.servingState(), peers, isFailing].join();
     };
     let state = stateOfLinks();
     const stop = driver.subscriptions.ticks.add(() => {

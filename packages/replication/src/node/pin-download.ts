@@ -1,5 +1,6 @@
 // Waits until the groups of a pin have arrived.
 import { type GroupId, domainOf } from "@coppice/storage";
+import { abortable } from "@coppice/storage/basics";
 import { selectionOf } from "../core/directory/selections.ts";
 import type { Peer } from "../core/peers/peer.ts";
 import { Listing, isFetchingFrom } from "../core/sync/listing.ts";
@@ -37,6 +38,8 @@ export async function awaitDownload(
     return listing.advance(peer, performance.now(), true, undefined);
   };
   for (;;) {
+    // A member's unstored groups differ from the peer's in every list. This rejects unless one more commit succeeds.
+    if (driver.core.pipeline.failure !== undefined) await abortable(driver.settled(), signal);
     driver.checkOpen();
     checkPinned();
     if (driver.options.transport === undefined) return;

@@ -93,15 +93,17 @@ export class Pins {
     if (core.selection.replicates(group.key))
       throw invalid(`group ${name} is pinned, or below a pinned id: unpin it first`);
     this.#driver.checkOpen();
-    // The commit never succeeds if the storage keeps failing until the node closes.
     const committed = new Promise<void>((resolve) => core.forget(group, resolve));
-    const forgotten = whileOpen(committed, this.#driver.onStop);
-    this.#forgetting.set(group.key, forgotten);
+    const forgotten = whileOpen(Promise.race([committed, this.#driver.settled()]), this.#driver.onStop);
+    // After a failure, the removal is part of each further commit, and comes before what is stored of the group anew.
+    const removal = forgotten.catch(() => {});
+    this.#forgetting.set(group.key, removal);
+    await removal;
+    if (this.#forgetting.get(group.key) === removal) this.#forgetting.delete(group.key);
     await forgotten;
-    this.#forgetting.delete(group.key);
   }
 
-  /** Resolves once a removal of the group that is under way is done. */
+  /** Resolves once a removal of the group that is under way is stored, or its commit has failed. */
   removal(key: string): Promise<void> | undefined {
     return this.#forgetting.get(key);
   }

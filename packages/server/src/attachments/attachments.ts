@@ -4,7 +4,7 @@ import "@coppice/storage/dispose-symbols";
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type BaseNode, ReplicationError } from "@coppice/replication";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
-import { checkAborted, checkNames, onAbort } from "@coppice/storage/basics";
+import { abortable, checkAborted, checkNames, onAbort } from "@coppice/storage/basics";
 import { Background } from "./background.ts";
 import { hasCode, ignoring } from "./error.ts";
 import { FileGroups, type PartName, attachmentTypes } from "./file-groups.ts";
@@ -200,8 +200,13 @@ export class Attachments implements Disposable {
     } finally {
       stop();
       reading.abort();
-      if (releases) await this.#copies.release(ref.id).catch(() => {});
+      if (releases) await this.#release(ref.id, signal);
     }
+  }
+
+  /** The caller has its result by now, so neither a failure nor an abort is an error. */
+  async #release(id: string, signal: AbortSignal | undefined): Promise<void> {
+    await abortable(this.#copies.release(id), signal).catch(() => {});
   }
 
   /** Resolves to where a file is, as far as this device can tell. On a device that lacks the file, it fetches up to two parts. */
@@ -210,8 +215,8 @@ export class Attachments implements Disposable {
     this.#check(ref, ATTACHMENT_BYTES_MAX);
     const held = this.#groups.held(ref.id);
     const isInterrupted = held.some(({ id }) => id.at(-1) === "manifest") && held.length <= countParts(ref.size);
-    const status = await statusOf(this.#groups, ref, options.signal);
-    if (!isInterrupted) await this.#copies.release(ref.id).catch(() => {});
+    const status = await abortable(statusOf(this.#groups, ref, options.signal), options.signal);
+    if (!isInterrupted) await this.#release(ref.id, options.signal);
     return status;
   }
 
@@ -223,7 +228,7 @@ export class Attachments implements Disposable {
   async uploaded(ref: AttachmentRef, options: TransferOptions = {}): Promise<void> {
     checkNames("uploaded", options, TRANSFER);
     this.#check(ref, ATTACHMENT_BYTES_MAX);
-    await this.#copies.whenConfirmed(ref.id, ref.size, options);
+    await abortable(this.#copies.whenConfirmed(ref.id, ref.size, options), options.signal);
     this.#background.follow(ref.id, ref.size);
   }
 
@@ -236,7 +241,7 @@ export class Attachments implements Disposable {
     this.#check(ref);
     const { node, isPartial } = this.#groups;
     const fileId = this.#groups.fileId(ref.id);
-    if (isPartial) await node.pin(fileId);
+    if (isPartial) await abortable(node.pin(fileId), options.signal);
     try {
       await this.#readAll(ref, options);
     } catch (error) {
@@ -253,7 +258,8 @@ export class Attachments implements Disposable {
   async evict(ref: AttachmentRef, options: Pick<TransferOptions, "signal"> = {}): Promise<void> {
     checkNames("evict", options, SIGNAL);
     checkFields(ref, ["id"]);
-    await this.#copies.evict(ref.id, options.signal);
+    checkAborted(options.signal);
+    await abortable(this.#copies.evict(ref.id, options.signal), options.signal);
   }
 
   /**
@@ -265,13 +271,14 @@ export class Attachments implements Disposable {
     checkFields(ref, ["id", "size"]);
     checkSize(ref.size, ATTACHMENT_BYTES_MAX);
     // An unfinished file has no hash.
-    await deleteFile(this.#groups, { ...ref, hash: isText(ref.hash) ? ref.hash : "" }, options.signal);
+    const file = { ...ref, hash: isText(ref.hash) ? ref.hash : "" };
+    await abortable(deleteFile(this.#groups, file, options.signal), options.signal);
   }
 
   /** Resolves to all files below the id, the oldest first, without fetching them. Offline, it lists what this device knows. */
   async list(options: Pick<TransferOptions, "signal"> = {}): Promise<ListedAttachment[]> {
     checkNames("list", options, SIGNAL);
-    return await listFiles(this.#groups, options.signal);
+    return await abortable(listFiles(this.#groups, options.signal), options.signal);
   }
 
   #check(ref: AttachmentRef, bytesMax: number = this.#bytesMax): void {

@@ -11,7 +11,7 @@ import {
   saveState,
 } from "@coppice/replication";
 import type { GroupId } from "@coppice/storage";
-import { checkAborted } from "@coppice/storage/basics";
+import { abortable, checkAborted } from "@coppice/storage/basics";
 import { countParts } from "./manifest.ts";
 import { isId } from "./reference.ts";
 
@@ -108,7 +108,7 @@ export class FileGroups {
     const partId = this.partId(id, name);
     const refused = async (): Promise<unknown> =>
       (await this.node.readSuperseded(partId, 1, undefined, this.#partType))?.value;
-    const kept = await refused();
+    const kept = await abortable(refused(), signal);
     if (kept !== undefined) return kept;
     using part = await this.open(id, name, signal);
     await until(part, signal, async () => {

@@ -2,7 +2,7 @@
 import "@coppice/storage/dispose-symbols";
 import { type Node, ReplicationError, type SaveState, saveState } from "@coppice/replication";
 import { checkAborted } from "@coppice/storage/basics";
-import { ignoring } from "./error.ts";
+import { hasCode, ignoring } from "./error.ts";
 import { type FileGroups, until } from "./file-groups.ts";
 import { forEach } from "./in-order.ts";
 import { PART_BYTES, countParts } from "./manifest.ts";
@@ -69,13 +69,13 @@ export class LocalCopies {
     return new ReplicationError("WRITE_REFUSED", `the attachment ${id} was not accepted: ${reason}. ${remedy}`);
   }
 
-  /** Removes this device's copy of a file, unless it is kept, in use, or may be the only one. */
+  /** Removes this device's copy of a file, unless it is kept, in use, or may be the only one. Rejects with `STORAGE_FAILED`. */
   async release(id: string): Promise<void> {
     const groups = this.#groups;
     if (!groups.isPartial || this.#uses.has(id) || !this.#isSafe(id)) return;
     // The manifest is small, so it shows at little cost whether the file is pinned.
     const manifest = groups.partId(id, "manifest");
-    const isFree = await groups.node.forget(manifest).then(() => true, ignoring(...STAYS));
+    const isFree = await groups.node.forget(manifest).then(() => true, ignoring("STORAGE_FAILED", ...STAYS));
     if (isFree === true || groups.node.group(manifest) === undefined) await this.#forget(id);
   }
 
@@ -106,8 +106,15 @@ export class LocalCopies {
     return !hasUnsent && setAside === 0;
   }
 
-  #forget(id: string): Promise<void> {
+  /** It goes on after a failed commit, because the remaining parts may be what the storage has no room for. */
+  async #forget(id: string): Promise<void> {
     const groups = this.#groups;
-    return forEach(groups.held(id), WIDTH, (group) => groups.node.forget(group.id).catch(ignoring(...STAYS)));
+    let failure: unknown;
+    const note = (error: unknown): void => {
+      if (hasCode(error, "STORAGE_FAILED")) failure = error;
+      else ignoring(...STAYS)(error);
+    };
+    await forEach(groups.held(id), WIDTH, (group) => groups.node.forget(group.id).catch(note));
+    if (failure !== undefined) throw failure;
   }
 }
