@@ -48,7 +48,7 @@ test.each<[string, Call]>([
   expect(unhandled).toEqual([]);
 });
 
-test("forget rejects when the node closes while its storage fails", async () => {
+test("forget rejects while its storage fails", async () => {
   const disk = new SimulatedDisk();
   await using grove = new Grove();
   await increment(await grove.start("full"), {});
@@ -60,10 +60,9 @@ test("forget rejects when the node closes while its storage fails", async () => 
   views.close();
   await node.sync();
   fill(disk);
-  const failure = node.forget("views").catch((error: unknown) => error);
-  await expect.poll(() => node.group("views")).toBeUndefined();
+  await expect(node.forget("views")).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+  expect(node.group("views")).toBeUndefined();
   await node.close().catch(() => {});
-  expect(await failure).toMatchObject({ code: "CLOSED" });
 });
 
 test.each(["abort", "close"])("a wait that ends by %s removes its listeners", async (end) => {

@@ -109,8 +109,8 @@ export class LocalCopies {
   /** It goes on after a failed commit, because the remaining parts may be what the storage has no room for. */
   async #forget(id: string): Promise<void> {
     const groups = this.#groups;
-    let failure: unknown;
-    const note = (error: unknown): void => {
+    let failure: Error | undefined;
+    const note = (error: Error): void => {
       if (hasCode(error, "STORAGE_FAILED")) failure = error;
       else ignoring(...STAYS)(error);
     };

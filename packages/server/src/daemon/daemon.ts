@@ -176,13 +176,17 @@ export async function runDaemon(options: DaemonOptions, log: Log, stop: AbortSig
       await gateway?.close();
     }
   } finally {
-    // On a read-only disk the file stays, as it does after a kill.
-    await removeEndpoint(options.data).catch(({ message }: Error) =>
-      log("warn", "endpoint-kept", `endpoint.json was not removed: ${message}`),
-    );
+    await withdrawEndpoint(options.data, log);
     await node.close().finally(() => lost.signal.throwIfAborted());
   }
   log("info", "stopped", "stopped");
+}
+
+/** Never rejects. On a read-only disk the file stays, as it does after a kill. */
+async function withdrawEndpoint(data: string, log: Log): Promise<void> {
+  await removeEndpoint(data).catch(({ message }: Error) =>
+    log("warn", "endpoint-kept", `endpoint.json was not removed: ${message}`),
+  );
 }
 
 /** The storage that the settings ask for, closed. Throws `INVALID_OPTIONS` if the data is elsewhere. */
