@@ -126,6 +126,20 @@ export interface Discarded {
   readonly bytes: number;
 }
 
+/** @internal The free space of an open backend's disk. */
+export interface Space {
+  /** Says how little is left, if the last look has found the disk low. */
+  readonly shortage: string | undefined;
+  /** Whether it was so little that even a small write is refused. */
+  readonly isFull: boolean;
+  /** Measures again. Never rejects. */
+  look(): Promise<void>;
+  /** Rejects with `FULL` if so many more bytes would leave too little for deletions and restarts. */
+  admit(bytes: number): Promise<void> | undefined;
+  /** The node is closing. What it has not stored yet would be lost, so that may use a part of the reserve. */
+  close(): void;
+}
+
 /**
  * Stores ordered keys with byte values, and logs of numbered entries. It knows nothing of groups.
  *
@@ -187,6 +201,15 @@ export abstract class StorageBackend implements AsyncDisposable {
    */
   get keepsArrivalTimes(): boolean {
     return true;
+  }
+
+  /**
+   * Undefined where the free space cannot be measured.
+   *
+   * @internal For the other packages of this project.
+   */
+  get space(): Space | undefined {
+    return undefined;
   }
 
   /** Where the inventory of groups is kept; undefined where a backend has no place outside of its engine. */

@@ -27,7 +27,7 @@ export function explainDiskError(
     const advice = "stop the other process, close the other backend, or use another directory";
     return new StorageError("LOCKED", `${name} is in use by ${holder}: ${advice}`, { cause });
   }
-  if (/No space left|ENOSPC|EDQUOT|disk quota|disk is full|SQLITE_FULL/i.test(text)) {
+  if (isDiskFull(cause)) {
     const enough = bytesToGoOn === undefined ? "" : ` (${Math.ceil(bytesToGoOn() / 2 ** 20)} MiB are enough)`;
     const advice = `free space${enough}; writes then resume, and nothing acknowledged is lost`;
     const warning = "On a full disk it may not open again";
@@ -68,6 +68,10 @@ export function explainDiskError(
     return new StorageError("CORRUPT", `${name} is damaged, ${state} ${advice}`, { cause });
   }
   return undefined;
+}
+
+export function isDiskFull(error: unknown): boolean {
+  return /No space left|ENOSPC|EDQUOT|disk quota|disk is full|SQLITE_FULL/i.test(messages(error));
 }
 
 /** The file that an error of Node.js or of LevelDB names. */

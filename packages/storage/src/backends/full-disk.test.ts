@@ -93,7 +93,7 @@ for (const [name, make] of places) {
         const before = acknowledged.length;
         const failure = await fill(backend, acknowledged);
         expect(failure).toMatchObject({ code: "FULL", message: expect.stringMatching(/free space/) });
-        expect(failure.message.includes("(64 MiB are enough)")).toBe(name === "level");
+        expect(/\(\d MiB are enough\)/.test(failure.message)).toBe(name === "level");
         expect(failure.message).toContain(backend.name.slice(backend.name.indexOf(":") + 1));
         expect(acknowledged.length).toBeGreaterThanOrEqual(before);
         // Reads go on, and so does the failure, until there is space.
@@ -192,9 +192,9 @@ it(
     await backend.write(large);
     await backend.close();
     disk.leave(1000);
-    const full = { code: "FULL", message: expect.stringContaining("free space (11 MiB are enough)") as string };
+    const full = { code: "FULL", message: expect.stringContaining("free space (7 MiB are enough)") as string };
     await expect(backend.open().then(() => backend.close())).rejects.toMatchObject(full);
-    disk.leave(11 << 10);
+    disk.leave(7 << 10);
     await backend.open();
     expect(await backend.get("k95")).toHaveLength(65_536);
   },

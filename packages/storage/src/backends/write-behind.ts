@@ -5,6 +5,7 @@ import {
   type Op,
   type RottenFile,
   type SideText,
+  type Space,
   type StorageBackend,
 } from "../backend.ts";
 import { checkFunctions, checkOptions } from "../check-options.ts";
@@ -98,6 +99,10 @@ export class WriteBehindBackend extends MemoryReads {
 
   override get inventory(): SideText | undefined {
     return this.#backend.inventory;
+  }
+
+  override get space(): Space | undefined {
+    return this.#backend.space;
   }
 
   override mayHaveLost(place: { readonly key: string } | { readonly log: string }): boolean {

@@ -84,23 +84,33 @@ export async function prepareDirectory(location: string, name: string): Promise<
   return join(location, name);
 }
 
-/** Space that LevelDB needs to open beside what is in its logs. */
-const OPEN_BYTES = 4 << 20;
+/** Space that LevelDB needs to open beside what is in its logs and its manifest. */
+const OPEN_BYTES = 256 << 10;
 
-/** Space that the LevelDB in a directory needs to open: it writes the contents of its logs once more. */
+function bytesOfFiles(path: string, pattern: RegExp): number {
+  const names = (existsSync(path) ? readdirSync(path) : []).filter((name) => pattern.test(name));
+  return names.reduce((sum, name) => sum + (statSync(join(path, name), { throwIfNoEntry: false })?.size ?? 0), 0);
+}
+
+/** The size of the logs of the LevelDB in a directory. */
+export function logBytes(path: string): number {
+  return bytesOfFiles(path, /\.log$/);
+}
+
+/** Space that it needs to open: it writes the contents of its logs and its manifest once more. */
 export function bytesToOpen(path: string): number {
-  const logs = (existsSync(path) ? readdirSync(path) : []).filter((name) => name.endsWith(".log"));
-  return logs.reduce((sum, name) => sum + statSync(join(path, name)).size, OPEN_BYTES);
+  return OPEN_BYTES + bytesOfFiles(path, /\.log$|^MANIFEST/);
 }
 
 const CHUNK_BYTES = 1 << 20;
 
 /**
- * Whether there is that space. It is taken for a moment to know: of a user's quota, and of what some file systems keep
+ * Whether there is that space once `freedBytes` are removed. It is taken for a moment to know: of a user's quota, and of what some file systems keep
  * back, the free space that they tell says nothing.
  */
-export async function spaceFor(path: string): Promise<boolean> {
-  const bytes = bytesToOpen(path);
+export async function spaceFor(path: string, freedBytes: number): Promise<boolean> {
+  const bytes = bytesToOpen(path) - freedBytes;
+  if (bytes <= 0) return true;
   const { bavail, bsize } = await statfs(path);
   if (bavail * bsize < bytes) return false;
   const probe = join(path, "..", "space");

@@ -2,7 +2,7 @@
 import type { Codec } from "#platform";
 import "../dispose-symbols.ts";
 import { checkOptions } from "../check-options.ts";
-import { type Discarded, isKey, type StorageBackend } from "../backend.ts";
+import { type Discarded, isKey, type Space, type StorageBackend } from "../backend.ts";
 import { claim, type Claimant, hasClaim, unclaim } from "./backend-claims.ts";
 import { CommitPlanner } from "./commit-planner.ts";
 import { Turns } from "../turns.ts";
@@ -100,6 +100,11 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 
   foundDamage(): readonly Damage[] {
     return [...this.#damage];
+  }
+
+  /** @internal */
+  spaces(): readonly Space[] {
+    return this.backend.space === undefined ? [] : [this.backend.space];
   }
 
   /** @internal */
@@ -365,6 +370,8 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 
   async #apply(planner: CommitPlanner, commits: readonly PackedCommit[], sync: boolean): Promise<void> {
     try {
+      const admitting = planner.addedBytes > 0 ? this.backend.space?.admit(planner.addedBytes) : undefined;
+      if (admitting !== undefined) await admitting;
       // A power cut could otherwise leave an end without the records before it. A buffer is saved in order.
       if (planner.hasEnds && !this.backend.isBuffered) await this.backend.sync();
       if (planner.parts.length > 0) await writeParts(this.engine, planner.parts);

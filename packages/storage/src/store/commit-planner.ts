@@ -51,6 +51,8 @@ export class CommitPlanner {
   tails = 0;
   /** Whether the operations store the end of a journal. */
   hasEnds = false;
+  /** The bytes of the events and snapshots. A commit without any may use the disk's reserve. */
+  addedBytes = 0;
   readonly #engine: StoreEngine;
   readonly #now: number;
 
@@ -165,6 +167,7 @@ export class CommitPlanner {
     this.ops.push({ op: "append", log, seq: state.nextSeq, value });
     if (!hasJournalTail(state)) this.tails++;
     appendTo(state, position, count, value.length);
+    this.addedBytes += key.length + value.length;
   }
 
   /** No end can be valid while the journal has nothing behind the snapshot, so that case needs no read. */
@@ -224,7 +227,9 @@ export class CommitPlanner {
       state.tail = state.tail.slice(mark.seq - newest.seq);
       if (!hasJournalTail(state)) this.tails--;
     }
-    state.bytes += record.length + (apart?.length ?? 0) + (divided?.parts.storedBytes ?? 0);
+    const bytes = record.length + (apart?.length ?? 0) + (divided?.parts.storedBytes ?? 0);
+    state.bytes += bytes;
+    this.addedBytes += bytes;
     state.newest = mark;
     state.previous = newest;
     if (state.degraded) state.record = record;

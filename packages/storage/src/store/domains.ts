@@ -2,7 +2,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { LossRecord } from "./loss-record.ts";
 import "../dispose-symbols.ts";
-import { isStorageBackend, type StorageBackend } from "../backend.ts";
+import { isStorageBackend, type Space, type StorageBackend } from "../backend.ts";
 import { checkCommitNames, checkFunctions, checkOptions } from "../check-options.ts";
 import { StorageError } from "../error.ts";
 import { domainOf, encodeGroupId, type GroupId } from "../group-id.ts";
@@ -198,6 +198,11 @@ export class Domains implements GroupStorage {
   /** @internal */
   lossRecords(): readonly LossRecord[] {
     return [...this.#routes.values()].flatMap(({ store }) => store.lossRecords?.() ?? []);
+  }
+
+  /** @internal */
+  spaces(): readonly Space[] {
+    return [...this.#routes.values()].flatMap(({ store }) => store.spaces?.() ?? []);
   }
 
   /** @internal */

@@ -1,4 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+import type { Space } from "../backend.ts";
 import type { LossRecord } from "./loss-record.ts";
 import type { Actor, HybridTime, VersionVector } from "@coppice/crdt";
 import type { GroupId } from "../group-id.ts";
@@ -238,6 +239,8 @@ export interface GroupStorage extends AsyncDisposable {
   foundDamage?(): readonly Damage[];
   /** @internal One for each open backend. */
   lossRecords?(): readonly LossRecord[];
+  /** @internal One for each open backend that can measure its disk. */
+  spaces?(): readonly Space[];
   /** @internal For a storage that does not keep these in a secret. */
   readonly marks?: ImportMarks;
   /** @internal Sets a listener that stands in for a missing option `onDamage`. A node calls this before `open`. */

@@ -40,14 +40,15 @@ export async function findWorthwhile(
   ranges: readonly DeadRange[],
   bytesMin: number,
   sizeOf: SizeOf,
+  deadPart: number = DEAD_PART,
 ): Promise<readonly DeadRange[] | undefined> {
   if (deadBytes(ranges) < bytesMin) return undefined;
   const [from, to, bytes] = span(ranges);
-  if (from === to || bytes >= DEAD_PART * (await sizeOf(from, to))) return ranges;
+  if (from === to || bytes >= deadPart * (await sizeOf(from, to))) return ranges;
   if (ranges.length === 1) return undefined;
   const half = ranges.length >> 1;
-  const first = await findWorthwhile(ranges.slice(0, half), bytesMin, sizeOf);
-  return first ?? (await findWorthwhile(ranges.slice(half), bytesMin, sizeOf));
+  const first = await findWorthwhile(ranges.slice(0, half), bytesMin, sizeOf, deadPart);
+  return first ?? (await findWorthwhile(ranges.slice(half), bytesMin, sizeOf, deadPart));
 }
 
 /** A key up to which the tables have about `bytesMax` from `from` on. They have more only where one value is larger. */

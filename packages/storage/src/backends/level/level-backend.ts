@@ -6,6 +6,7 @@ import {
   forgetLosses,
   forgetUntold,
   lockLocation,
+  logBytes,
   mendTables,
   prepareDirectory,
   readLosses,
@@ -25,11 +26,13 @@ import {
   PAGE_ENTRIES_MAX,
   type RottenFile,
   type SideText,
+  type Space,
   type ScanRange,
   StorageBackend,
 } from "../../backend.ts";
 import { CommitQueue } from "../commit-queue.ts";
 import { explainDiskError } from "../disk-error.ts";
+import { DiskSpace } from "../disk-space.ts";
 import { StorageError } from "../../error.ts";
 import {
   groupLogKeys,
@@ -48,12 +51,10 @@ import { findHidden } from "./missing-keys.ts";
 import type { LostRange } from "../../platform/level-logs/table-file.ts";
 import { type Database, LevelDatabase, repairLevel } from "./level-database.ts";
 import { Reclaimer } from "./reclaimer.ts";
+import { leftoverBytes, reserveFor } from "./table-space.ts";
 
 /** Above every character of a key. */
 const KEYS_END = "\u007f";
-
-/** After a failed write two logs can have to become tables: of the buffer that fills, and of the one before it. */
-const ROOM = 2;
 
 interface Sizes {
   readonly writeBufferBytes: number;
@@ -85,6 +86,7 @@ class LevelBackend extends StorageBackend implements Erasable {
   #areTablesWhole = false;
   #isErasing = false;
   #reclaimer: Reclaimer | undefined;
+  #space: DiskSpace | undefined;
   readonly #scans = new Set<object>();
   readonly #writes = new CommitQueue<LevelWrite>((writes) => this.#write(writes));
 
@@ -119,6 +121,10 @@ class LevelBackend extends StorageBackend implements Erasable {
     return sideText(this.#location, "groups");
   }
 
+  override get space(): Space | undefined {
+    return this.#space;
+  }
+
   protected override async doOpen(): Promise<void> {
     const path = await prepareDirectory(this.#location, "db");
     const unlock = await lockLocation(this.#location, path);
@@ -134,6 +140,18 @@ class LevelBackend extends StorageBackend implements Erasable {
     }
     this.#database = database;
     this.#unlock = unlock;
+    this.#space = new DiskSpace({
+      name: this.name,
+      location: this.#location,
+      reserveFor,
+      usedBytes: async () => (await database.sizeOf("", KEYS_END)) + logBytes(path),
+      spareBytes: () => leftoverBytes(path),
+      measured: (freeBytes) => {
+        // Opening anew would end the one moment that a scan shows.
+        if (this.#scans.size === 0) database.fitBuffer(freeBytes);
+        this.#reclaimer?.resume();
+      },
+    });
   }
 
   override async reclaimSpace(discarded: readonly Discarded[], spaces: readonly string[]): Promise<void> {
@@ -143,6 +161,7 @@ class LevelBackend extends StorageBackend implements Erasable {
       database: this.#open(),
       spaces,
       scans: this.#scans,
+      isLow: () => this.#space?.shortage !== undefined,
       write: (ops) => this.doWrite(ops, false),
       entries: () => this.#entries({ from: LOG_SPACE, inclusive: true, upto: KEYS_END }),
     });
@@ -155,7 +174,7 @@ class LevelBackend extends StorageBackend implements Erasable {
 
   protected override async doClose(): Promise<void> {
     await this.#reclaimer?.close();
-    this.#reclaimer = undefined;
+    this.#reclaimer = this.#space = undefined;
     this.#scans.clear();
     const isErasing = this.#isErasing;
     this.#isErasing = false;
@@ -327,13 +346,11 @@ class LevelBackend extends StorageBackend implements Erasable {
     return this.#database;
   }
 
-  /** One write can be larger than the buffer, and so can its log. */
-  #bytesToGoOn(): number {
-    return Math.max(ROOM * this.#options.writeBufferBytes, bytesToOpen(`${this.#location}/db`));
-  }
-
   protected override explain(cause: unknown): StorageError | undefined {
-    return explainDiskError(this.name, cause, { bytesToGoOn: () => this.#bytesToGoOn(), canRepair: true });
+    return explainDiskError(this.name, cause, {
+      bytesToGoOn: () => bytesToOpen(`${this.#location}/db`),
+      canRepair: true,
+    });
   }
 }
 

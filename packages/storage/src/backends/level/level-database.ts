@@ -2,16 +2,24 @@ import { access } from "node:fs/promises";
 import type { Level } from "level";
 import { isError } from "@coppice/crdt/realm";
 import { loadLevel } from "../../platform/load-engine.ts";
-import { logDirectory, spaceFor } from "../../platform/platform-node.ts";
+import { logBytes, logDirectory, spaceFor } from "../../platform/platform-node.ts";
 import type { LogDirectory } from "../../platform/level-logs/log-directory.ts";
 import { LogSync } from "../../platform/level-logs/log-sync.ts";
 import { holdLogs } from "../../platform/level-logs/held-logs.ts";
 import { keepRottenLogs, openWithLogs, requireSoundLogs } from "../../platform/level-logs/rotten-logs.ts";
 import { unlessMissing } from "../../platform/private-file.ts";
 import type { Op, RottenFile } from "../../backend.ts";
+import { isDiskFull } from "../disk-error.ts";
+import { freeBytesOf } from "../disk-space.ts";
+import { bufferFor, bytesToCompact, leftoverBytes, removeLeftovers } from "./table-space.ts";
 import { writeOps } from "./write-ops.ts";
 
-export type Database = Level<string, Uint8Array>;
+/** With the methods of `classic-level` that the type of `level` leaves out. */
+export type Database = Level<string, Uint8Array> & {
+  approximateSize(from: string, to: string): Promise<number>;
+  compactRange(from: string, to: string): Promise<void>;
+  getProperty(name: string): string;
+};
 
 /**
  * Has LevelDB make a new `MANIFEST` from its tables and logs, and move what it cannot read into `lost/`. Nobody may have it
@@ -42,10 +50,14 @@ export class LevelDatabase {
   #isClosed = true;
   #failure: Error | undefined;
   #reopening: Promise<void> | undefined;
+  #bufferBytes: number;
+  /** A size that suits the disk better. */
+  #nextBufferBytes: number | undefined;
 
   constructor(path: string, options: { readonly writeBufferSize: number; readonly cacheSize: number }) {
     this.#path = path;
     this.#options = options;
+    this.#bufferBytes = options.writeBufferSize;
     this.#directory = logDirectory(path);
     this.#logs = this.#directory && new LogSync(this.#directory);
   }
@@ -61,6 +73,16 @@ export class LevelDatabase {
   }
 
   async #open(isReopening: boolean): Promise<readonly RottenFile[]> {
+    const triedAt = Date.now() + 1;
+    try {
+      return await this.#tryOpening(isReopening);
+    } catch (error) {
+      if (!isDiskFull(error) || !(await removeLeftovers(this.#path, triedAt).catch(() => false))) throw error;
+      return await this.#tryOpening(isReopening);
+    }
+  }
+
+  async #tryOpening(isReopening: boolean): Promise<readonly RottenFile[]> {
     const { Level } = await loadLevel();
     let database: Database | undefined;
     const open = async (): Promise<void> => {
@@ -70,8 +92,10 @@ export class LevelDatabase {
         keyEncoding: "utf8",
         valueEncoding: "view",
         createIfMissing,
-        ...this.#options,
-      });
+        cacheSize: this.#options.cacheSize,
+        writeBufferSize: this.#bufferBytes,
+        maxFileSize: this.#tableBytes,
+      }) as Database;
       await database.open();
     };
     const close = async (): Promise<void> => await database?.close();
@@ -134,8 +158,52 @@ export class LevelDatabase {
     return (await this.current()) !== failed;
   }
 
+  /** LevelDB's default, or on a low disk its minimum. */
+  get #tableBytes(): number {
+    return this.#bufferBytes < Math.min(this.#options.writeBufferSize, 8 << 20) ? 1 << 20 : 2 << 20;
+  }
+
+  /** The bytes of the tables between two keys. */
+  sizeOf(from: string, to: string): Promise<number> {
+    return this.read((database) => database.approximateSize(from, to));
+  }
+
+  /** Has the next write open the database anew, if its buffer is too large for the disk, or far smaller than it may be. */
+  fitBuffer(freeBytes: number): void {
+    const bytes = bufferFor(freeBytes, this.#options.writeBufferSize);
+    // A short run never fills even the small buffer.
+    const isTooLarge = bytes < this.#bufferBytes && logBytes(this.#path) >= bytes;
+    this.#nextBufferBytes = isTooLarge || bytes >= 4 * this.#bufferBytes ? bytes : undefined;
+  }
+
+  /** Whether the disk has room to turn the log into a table, and for any compaction after that. */
+  async canCompact(liveBytes: number = Infinity): Promise<boolean> {
+    const tables = await this.read(async (database) => database.getProperty("leveldb.sstables"));
+    return (await freeBytesOf(this.#path)) >= bytesToCompact(tables, this.#tableBytes, logBytes(this.#path), liveBytes);
+  }
+
   /** One write at a time: one that runs beside a failing one could be acknowledged behind its half record. */
   async write(ops: readonly Op[], sync: boolean): Promise<void> {
+    if (this.#nextBufferBytes !== undefined) await this.#changeBuffer(this.#nextBufferBytes);
+    const wasSound = this.#failure === undefined;
+    try {
+      await this.#write(ops, sync);
+    } catch (error) {
+      // LevelDB starts a compaction whether it fits or not, and reports the failure to the next write, which may well fit.
+      if (!wasSound || !isDiskFull(error) || (await leftoverBytes(this.#path).catch(() => 0)) === 0) throw error;
+      await this.#write(ops, sync);
+    }
+  }
+
+  /** Opening adds a table, which may start a compaction. If that would not fit, a large buffer at least puts it off. */
+  async #changeBuffer(bytes: number): Promise<void> {
+    this.#nextBufferBytes = undefined;
+    if (this.#failure !== undefined || !(await this.canCompact().catch(() => false))) return;
+    this.#bufferBytes = bytes;
+    await this.#reopen(undefined);
+  }
+
+  async #write(ops: readonly Op[], sync: boolean): Promise<void> {
     if (this.#failure !== undefined) await this.#reopen(this.#failure);
     const database = this.#database ?? (await this.current());
     try {
@@ -154,7 +222,7 @@ export class LevelDatabase {
   }
 
   async #openAnew(failure: Error | undefined): Promise<void> {
-    if (!(await spaceFor(this.#path))) {
+    if (!(await spaceFor(this.#path, await leftoverBytes(this.#path).catch(() => 0)))) {
       if (failure !== undefined) throw failure;
       return;
     }

@@ -4,10 +4,9 @@
  * The dead ranges are stored as JSON under `DEAD_KEY`, so the next run goes on with them. They are only a hint: a compaction changes no
  * content.
  */
-import { statfs } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Discarded, Op } from "../../backend.ts";
-import { bytesToOpen } from "../../platform/platform-node.ts";
+import { logBytes } from "../../platform/platform-node.ts";
 import { DEAD_KEY, LOG_SPACE } from "../flat-keys.ts";
 import { type DeadRange, type SizeOf, condense, deadBytes, findWorthwhile, sliceEnd, span } from "./dead-ranges.ts";
 import type { LevelDatabase } from "./level-database.ts";
@@ -17,6 +16,9 @@ const END = "\u007f";
 const BYTES_MIN = 2 << 20;
 const LARGE_BYTES_MIN = 32 << 20;
 const PART_MIN = 1 / 32;
+/** On a low disk, much less is worth the work. */
+const LOW_BYTES_MIN = 128 << 10;
+const LOW_DEAD_PART = 1 / 256;
 /** A compaction cannot be interrupted, and those that new writes need must wait for it. */
 const SLICE_BYTES = 16 << 20;
 /** A crash may lose the record of so many dead bytes. */
@@ -26,12 +28,6 @@ const PAUSE_MS = 3000;
 /** A program that always closes at once must make progress too. */
 const CLOSING_MS = 2000;
 
-/** The methods of `classic-level` that the type of `level` leaves out. */
-interface Compactable {
-  approximateSize(from: string, to: string): Promise<number>;
-  compactRange(from: string, to: string): Promise<void>;
-}
-
 export interface ReclaimerEnvironment {
   readonly path: string;
   readonly database: LevelDatabase;
@@ -39,6 +35,7 @@ export interface ReclaimerEnvironment {
   readonly spaces: readonly string[];
   /** The open iterators. A compaction keeps what one of them can see. */
   readonly scans: ReadonlySet<object>;
+  isLow(): boolean;
   write(ops: readonly Op[]): Promise<void>;
   entries(): AsyncIterable<readonly (readonly [string, Uint8Array])[]>;
 }
@@ -55,6 +52,7 @@ export class Reclaimer {
   /** Whether an earlier release may have left dead data, of which there is no record. */
   #isUnknown = false;
   #isDue = false;
+  #hasNews = false;
   #working: Promise<void> | undefined;
   #deadline = Infinity;
 
@@ -77,9 +75,16 @@ export class Reclaimer {
     const added = discarded.map(({ key, bytes }): DeadRange => [key, key, bytes]);
     this.#waiting = condense([...this.#waiting, ...added]);
     this.#unsavedBytes += deadBytes(added);
+    this.#hasNews = true;
     if (this.#unsavedBytes > UNSAVED_BYTES_MAX) await this.#save().catch(() => undefined);
     this.#isDue ||= this.#isUnknown || deadBytes(this.#waiting) >= BYTES_MIN;
-    if (this.#isDue) this.#working ??= this.#work();
+    this.resume();
+  }
+
+  /** Call when the disk may have become low. */
+  resume(): void {
+    this.#isDue ||= this.#environment.isLow() && deadBytes(this.#waiting) >= LOW_BYTES_MIN;
+    if (this.#isDue && !this.#closing.signal.aborted) this.#working ??= this.#work();
   }
 
   async close(): Promise<void> {
@@ -94,12 +99,21 @@ export class Reclaimer {
     const { signal } = this.#closing;
     do {
       await this.#pause();
-      // The next write reports a failure of the disk.
-      await this.#pass().catch(() => (this.#isDue = true));
+      await this.#pass().catch(() => this.#putOff());
       this.#waiting = condense([...this.#current, ...this.#waiting]);
       this.#current = [];
     } while (this.#isDue && !signal.aborted);
     this.#working = undefined;
+  }
+
+  /**
+   * One of LevelDB's own compactions may have filled the disk, which only a write finds out and clears. That starts the compaction again,
+   * so it is worth trying only after a further deletion.
+   */
+  async #putOff(): Promise<void> {
+    this.#isDue = true;
+    if (this.#hasNews) await this.#save().catch(() => undefined);
+    this.#hasNews = false;
   }
 
   #pause(): Promise<void> {
@@ -119,7 +133,9 @@ export class Reclaimer {
     };
     for (;;) {
       const bytesMin = Math.min(Math.max(BYTES_MIN, PART_MIN * (await this.#size("", END))), LARGE_BYTES_MIN);
-      const found = await findWorthwhile(this.#current, bytesMin, sizeOfGroups);
+      const found = await (this.#environment.isLow()
+        ? findWorthwhile(this.#current, LOW_BYTES_MIN, sizeOfGroups, LOW_DEAD_PART)
+        : findWorthwhile(this.#current, bytesMin, sizeOfGroups));
       if (found === undefined) return;
       await this.#free(span(found));
       const left = this.#current.filter((range) => !found.includes(range));
@@ -144,31 +160,30 @@ export class Reclaimer {
   }
 
   async #free([first, last]: DeadRange): Promise<void> {
+    const liveBytes = (await this.#size("", END)) + logBytes(this.#environment.path) - deadBytes(this.#current);
     // Any range turns the log into a table, and only tables have a size.
-    await this.#compact(END, END);
+    await this.#compact(END, END, liveBytes);
     for (const prefix of this.#prefixes) {
       const end = prefix + last + END;
       for (let from = prefix + first; from < end && (await this.#size(from, end)) > 0;) {
         const to = await sliceEnd(from, end, SLICE_BYTES, this.#size);
         // LevelDB rewrites a table of the lowest level only if one above overlaps it. No stored key ends like these two.
         await this.#environment.write([from, to].map((bound) => ({ op: "del", key: `${bound}\0` })));
-        await this.#compact(from, `${to}\0`);
+        await this.#compact(from, `${to}\0`, liveBytes);
         from = to;
       }
     }
   }
 
-  async #compact(from: string, to: string): Promise<void> {
-    const { database, path } = this.#environment;
-    const { bavail, bsize } = await statfs(path);
+  async #compact(from: string, to: string, liveBytes: number): Promise<void> {
+    const { database } = this.#environment;
     // After a compaction that has filled the disk, LevelDB would refuse writes.
-    if (database.failure !== undefined || bavail * bsize < bytesToOpen(path) + SLICE_BYTES) throw new Error("no room");
+    if (database.failure !== undefined || !(await database.canCompact(liveBytes))) throw new Error("no room");
     if (performance.now() > this.#deadline) throw new Error("closing");
-    await database.read((level) => (level as unknown as Compactable).compactRange(from, to));
+    await database.read((level) => level.compactRange(from, to));
   }
 
-  readonly #size: SizeOf = (from, to) =>
-    this.#environment.database.read((level) => (level as unknown as Compactable).approximateSize(from, to));
+  readonly #size: SizeOf = (from, to) => this.#environment.database.sizeOf(from, to);
 
   #save(current: readonly DeadRange[] = this.#current): Promise<void> {
     this.#unsavedBytes = 0;

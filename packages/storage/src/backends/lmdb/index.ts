@@ -12,12 +12,14 @@ import {
   PAGE_ENTRIES_MAX,
   type ScanRange,
   type SideText,
+  type Space,
   StorageBackend,
 } from "../../backend.ts";
 import { checkOptions } from "../../check-options.ts";
 import { CommitQueue } from "../commit-queue.ts";
 import { DirectoryLock } from "../directory-lock.ts";
 import { explainDiskError } from "../disk-error.ts";
+import { DiskSpace, reserveInPlace } from "../disk-space.ts";
 import { StorageError } from "../../error.ts";
 import {
   groupLogKeys,
@@ -38,7 +40,7 @@ import { checkDataFile } from "./data-file.ts";
 import { checkPages } from "./page-check.ts";
 import { type LmdbSize, pagesNeeded } from "./pages-needed.ts";
 import { READERS_BYTES, ReservedFile } from "./reserved-file.ts";
-import { shrinkOnClose } from "./shrink.ts";
+import { bytesInUse, shrinkOnClose } from "./shrink.ts";
 
 export interface LmdbOptions {
   /** The initial size of the memory map in bytes, which grows automatically. Default: the engine's. */
@@ -83,6 +85,7 @@ class LmdbBackend extends StorageBackend {
   readonly #files: SecretFiles | undefined;
   readonly #lock: DirectoryLock;
   #path = "";
+  #disk: DiskSpace | undefined;
   #database: Database | undefined;
   #space: ReservedFile | undefined;
   /** False for a tool that only reads, perhaps a damaged file. */
@@ -107,6 +110,10 @@ class LmdbBackend extends StorageBackend {
     return sideText(this.#location, "groups");
   }
 
+  override get space(): Space | undefined {
+    return this.#disk;
+  }
+
   protected override async doOpen(): Promise<void> {
     // A missing package must not leave a directory.
     await loadLmdb();
@@ -119,6 +126,17 @@ class LmdbBackend extends StorageBackend {
       this.#space = await ReservedFile.open(join(path, "data.mdb"));
       await checkDataFile(this.#space.handle, this.name);
       await this.#openEngine(path);
+      const { handle } = this.#space;
+      const usedBytes = async (): Promise<number> => bytesInUse(this.#open());
+      // The file does not shrink. New data goes into its free pages.
+      const spareBytes = async (): Promise<number> => (await handle.stat()).size - (await usedBytes());
+      this.#disk = new DiskSpace({
+        name: this.name,
+        location: this.#location,
+        reserveFor: reserveInPlace,
+        usedBytes,
+        spareBytes,
+      });
     } catch (error) {
       await this.#release();
       throw error;
@@ -160,6 +178,7 @@ class LmdbBackend extends StorageBackend {
   }
 
   protected override async doClose(): Promise<void> {
+    this.#disk = undefined;
     await this.#reopening?.catch(() => undefined);
     const mayShrink = this.#mayShrink && !this.#needsReopen;
     this.#mayShrink = this.#needsReopen = false;

@@ -1,4 +1,5 @@
 import { type FileHandle, open } from "node:fs/promises";
+import { freeBytesOf } from "../disk-space.ts";
 
 /** Bytes of the engine's table of readers: it maps the file, and a page of it without space would end the process. */
 export const READERS_BYTES: number = 12 << 10;
@@ -18,9 +19,11 @@ const GROWTH_BYTES_MAX = 64 << 20;
  */
 export class ReservedFile implements AsyncDisposable {
   readonly handle: FileHandle;
+  readonly #path: string;
   #bytes: number;
 
-  private constructor(handle: FileHandle, bytes: number) {
+  private constructor(handle: FileHandle, path: string, bytes: number) {
+    this.#path = path;
     this.handle = handle;
     this.#bytes = bytes;
   }
@@ -31,7 +34,7 @@ export class ReservedFile implements AsyncDisposable {
       await made.close();
       return await open(path, "r+");
     });
-    return new ReservedFile(file, (await file.stat()).size);
+    return new ReservedFile(file, path, (await file.stat()).size);
   }
 
   /** Takes the space below `bytes`. Fails with `ENOSPC` and leaves the file as it was. Nobody else may write meanwhile. */
@@ -39,7 +42,10 @@ export class ReservedFile implements AsyncDisposable {
     if (bytes <= this.#bytes) return;
     this.#bytes = Math.max(this.#bytes, (await this.handle.stat()).size);
     if (bytes <= this.#bytes) return;
-    const growth = Math.min(Math.max(this.#bytes / GROWTH_PART, GROWTH_BYTES_MIN), GROWTH_BYTES_MAX);
+    // The small files beside the engine need room too.
+    const freeBytes = (await freeBytesOf(this.#path).catch(() => Infinity)) - (bytes - this.#bytes);
+    const growthMax = Math.min(GROWTH_BYTES_MAX, Math.max(0, freeBytes / 4));
+    const growth = Math.min(Math.max(this.#bytes / GROWTH_PART, GROWTH_BYTES_MIN), growthMax);
     // All that is left may be less than what would be convenient, and still be enough.
     await this.#extend(bytes + Math.ceil(growth)).catch(() => this.#extend(bytes));
   }

@@ -1,4 +1,4 @@
-import { access, constants, copyFile, rm } from "node:fs/promises";
+import { access, constants, copyFile, rm, stat } from "node:fs/promises";
 import { isBuiltin } from "node:module";
 import { dirname, join } from "node:path";
 import { lockLocation, prepareDirectory, type SecretFiles, secretFiles, sideText } from "#platform";
@@ -11,11 +11,13 @@ import {
   type RottenFile,
   type ScanRange,
   type SideText,
+  type Space,
   StorageBackend,
 } from "../../backend.ts";
 import { checkOptions } from "../../check-options.ts";
 import { CommitQueue } from "../commit-queue.ts";
 import { explainDiskError } from "../disk-error.ts";
+import { DiskSpace, reserveInPlace } from "../disk-space.ts";
 import { StorageError } from "../../error.ts";
 import { unlessMissing } from "../../platform/private-file.ts";
 import { UNKNOWN_PLACE, asideOf, forgetUntold, keepRotten, listRotten } from "../../platform/rotten-files.ts";
@@ -66,6 +68,7 @@ class SqliteBackend extends StorageBackend {
   #tidying: Promise<void> | undefined;
   #rottenFiles: readonly RottenFile[] = [];
   #hasWritten = false;
+  #space: DiskSpace | undefined;
 
   constructor(location: string) {
     super();
@@ -77,6 +80,10 @@ class SqliteBackend extends StorageBackend {
 
   override get inventory(): SideText | undefined {
     return sideText(this.#location, "groups");
+  }
+
+  override get space(): Space | undefined {
+    return this.#space;
   }
 
   override get rottenFiles(): readonly RottenFile[] {
@@ -105,6 +112,8 @@ class SqliteBackend extends StorageBackend {
     }
     this.#hasWritten = false;
     this.#unlock = unlock;
+    const usedBytes = async (): Promise<number> => (await stat(path)).size;
+    this.#space = new DiskSpace({ name: this.name, location: this.#location, reserveFor: reserveInPlace, usedBytes });
   }
 
   async #start(): Promise<SqliteConnection> {
@@ -148,6 +157,7 @@ class SqliteBackend extends StorageBackend {
   }
 
   protected override async doClose(): Promise<void> {
+    this.#space = undefined;
     await this.#tidying;
     try {
       const thread = await this.#live();
