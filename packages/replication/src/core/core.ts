@@ -205,7 +205,11 @@ export class Core {
       engine: {
         limits: options.limits,
         unacknowledgedMax: () => this.role.unacknowledgedMax ?? Number(this.selection.isPartial),
-        wrote: (key, run, isNew) => this.role.wrote?.(this.groups.get(key) as Group, run, isNew),
+        wrote: (key, run, isNew) => {
+          const group = this.groups.get(key) as Group;
+          this.pipeline.wrote(group);
+          this.role.wrote?.(group, run, isNew);
+        },
         isReadOnly: (key) => this.levels.get(key) === "read" || this.levels.get(key) === "none",
         recounts: options.features?.includes("vouching") ?? true,
         altered: (key) => this.levels.setAltered(key, true),
@@ -418,9 +422,9 @@ export class Core {
     return this.#options.durability(group.id, group.key);
   }
 
-  /** Throws `STORAGE_FAILED` or `CLOCK_SKEW` while own writes are refused. */
-  checkWritable(): void {
-    this.pipeline.check();
+  /** Throws `STORAGE_FAILED` or `CLOCK_SKEW` while own writes to a group are refused, or without one, deletions. */
+  checkWritable(written?: Group): void {
+    this.pipeline.checkChange(written);
     this.role.checkWritable?.();
   }
 

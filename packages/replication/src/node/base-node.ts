@@ -186,7 +186,8 @@ export class BaseNode implements AsyncDisposable {
   /**
    * Permanently deletes a group on every node, including those that are offline, and resolves once the deletion is on
    * this node's stable storage. The subdocuments of a Yjs document go with it. Deleting an unknown or deleted group succeeds. Rejects with `NO_MEMBERSHIP`,
-   * `STORAGE_FAILED` or `CLOSED`, and on abort with the signal's reason, which does not undo the deletion.
+   * `STORAGE_FAILED` or `CLOSED`, and on abort with the signal's reason, which does not undo the deletion. It also works while a full
+   * disk refuses writes. If its own commit fails, the group is gone from memory, and the node keeps trying to store that.
    *
    * A member first asks its connected peers about a group that it lacks, and rejects with `TIMEOUT` if the group does not arrive.
    * A client needs the access level `delete` (`FORBIDDEN`), and a connection for a group that it does not have

@@ -169,7 +169,11 @@ export class LocalRole implements Role {
     if (group !== undefined) this.checkMember(group);
     checkAborted(signal);
     if (group === undefined) return;
-    await whileOpen(new Promise<void>((resolve) => core.delete(group, resolve)), this.driver.onStop, signal);
+    const stored = new Promise<void>((resolve, reject) => {
+      core.delete(group, resolve);
+      core.pipeline.whenRemoved(group.key, resolve, reject);
+    });
+    await whileOpen(stored, this.driver.onStop, signal);
   }
 
   pin(id: GroupId): Promise<void> {
@@ -202,7 +206,12 @@ export class LocalRole implements Role {
 
   async checkpoint(): Promise<void> {
     const { driver } = this;
-    for (const group of driver.core.active) driver.core.checkpoint(group);
+    const { core } = driver;
+    const spaces = driver.storage.spaces?.() ?? [];
+    for (const space of spaces) space.close();
+    // For a group with a journal it only makes the next start faster, which is not worth the last space of a disk.
+    const isLow = spaces.some(({ shortage }) => shortage !== undefined);
+    for (const group of core.active) if (!isLow || core.durabilityOf(group) === "snapshot") core.checkpoint(group);
     await driver.settled();
   }
 

@@ -48,7 +48,8 @@ export class Pins {
     this.#check("pin");
     const selection = selectionOf(id);
     this.#driver.core.selection.pin(selection);
-    if (this.#pins.has(selection)) return;
+    // An earlier call may have failed to store it.
+    if (this.#pins.has(selection)) return await this.#written.catch(() => this.#write());
     this.#pins.add(selection);
     await this.#write();
   }
@@ -93,8 +94,11 @@ export class Pins {
     if (core.selection.replicates(group.key))
       throw invalid(`group ${name} is pinned, or below a pinned id: unpin it first`);
     this.#driver.checkOpen();
-    const committed = new Promise<void>((resolve) => core.forget(group, resolve));
-    const forgotten = whileOpen(Promise.race([committed, this.#driver.settled()]), this.#driver.onStop);
+    const committed = new Promise<void>((resolve, reject) => {
+      core.forget(group, resolve);
+      core.pipeline.whenRemoved(group.key, resolve, reject);
+    });
+    const forgotten = whileOpen(committed, this.#driver.onStop);
     // After a failure, the removal is part of each further commit, and comes before what is stored of the group anew.
     const removal = forgotten.catch(() => {});
     this.#forgetting.set(group.key, removal);

@@ -212,7 +212,7 @@ export class GroupHost {
   checkWritable(): void {
     this.#core.levels.check(this.#group, "write");
     this.environment.checkMember(this.#group);
-    this.#core.checkWritable();
+    this.#core.checkWritable(this.#group);
   }
 
   /** Throws `INVALID_OPTIONS`, `ACK_UNAVAILABLE`, `NO_MEMBERSHIP`. */
@@ -296,7 +296,7 @@ export class GroupHost {
   /** Waits for all that the group holds to be stored; undefined if it is. */
   protected committed(sync: boolean, signal: AbortSignal | undefined): Acknowledgement | undefined {
     const ticket = this.#core.ticketOf(this.#group, sync);
-    return ticket === 0 ? undefined : new CommitAcknowledgement(this.#core.pipeline, ticket, signal);
+    return ticket === 0 ? undefined : new CommitAcknowledgement(this.#core.pipeline, ticket, this.#group.key, signal);
   }
 
   /** Waits for this member and the peers that `options` ask for to have an own event, or with `isPast` any event and all before it. */

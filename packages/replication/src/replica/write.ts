@@ -82,20 +82,23 @@ export class Write<Result> extends Acknowledged<Result> {
 export class CommitAcknowledgement implements Acknowledgement {
   readonly #pipeline: CommitPipeline;
   readonly #ticket: number;
+  readonly #key: string;
   readonly #signal: AbortSignal | undefined;
 
-  constructor(pipeline: CommitPipeline, ticket: number, signal: AbortSignal | undefined) {
+  constructor(pipeline: CommitPipeline, ticket: number, key: string, signal: AbortSignal | undefined) {
     this.#pipeline = pipeline;
     this.#ticket = ticket;
+    this.#key = key;
     this.#signal = signal;
   }
 
   wait(): Promise<void> {
     const committed = new Promise<void>((resolve, reject) => {
-      this.#pipeline.whenCommitted(this.#ticket, resolve, (cause) => {
+      const failed = (cause: unknown): void => {
         const message = "the write is applied and is sent to any peers, but this node could not store it";
         reject(new ReplicationError("APPLIED_NOT_DURABLE", message, { cause }));
-      });
+      };
+      this.#pipeline.whenCommitted(this.#ticket, resolve, failed, this.#key);
     });
     return this.#signal === undefined ? committed : abortable(committed, this.#signal);
   }

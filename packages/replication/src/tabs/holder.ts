@@ -28,6 +28,9 @@ import { VectorChanges } from "./vector-changes.ts";
 /** How long a tab is still listened to after it has ended. */
 const LAST_MESSAGES_MS = 250;
 
+/** The arguments of `HolderCalls.write`. */
+type Written = readonly [copies: readonly Copy[], aside: readonly unknown[], ...rest: unknown[]];
+
 interface Tab {
   readonly calls: HolderCalls;
   /** Whether it is in this page. */
@@ -57,8 +60,8 @@ export class Holder {
   /** Keys of the groups that tabs were told of, and of those that have changed since. */
   readonly #listed: Set<string>;
   readonly #changed = new Set<string>();
-  /** Replies that count only if the commit before them succeeds. */
-  readonly #confirmations = new WeakSet<Reply>();
+  /** Replies that count only if the commit before them succeeds, with the arguments of their calls. */
+  readonly #confirmations = new WeakMap<Reply, Written>();
   #listedVersion = 0;
   #toldStatus = "";
   #isTelling = false;
@@ -146,7 +149,7 @@ export class Holder {
     if (method === "write") tab.queue = done;
     void done.then((reply) => {
       tab.running.delete(number);
-      if (method === "write") this.#confirmations.add(reply);
+      if (method === "write") this.#confirmations.set(reply, args as Written);
       // Nobody waits for a call without a number.
       if (number > 0) tab.replies.push(reply);
       return this.#tell();
@@ -173,8 +176,16 @@ export class Holder {
   }
 
   #confirm(reply: Reply): Reply {
-    const { failure } = this.#driver.core.pipeline;
-    return failure !== undefined && this.#confirmations.has(reply) ? { ...reply, error: packError(failure) } : reply;
+    const { pipeline, groups } = this.#driver.core;
+    const written = this.#confirmations.get(reply);
+    if (pipeline.failure === undefined || written === undefined) return reply;
+    const [copies, aside] = written;
+    const isStored = ({ id }: Copy): boolean => {
+      const group = groups.get(encodeGroupId(id));
+      return group?.engine !== undefined && !pipeline.isFailing(group);
+    };
+    const areStored = copies.length > 0 && aside.length === 0 && copies.every(isStored);
+    return areStored ? reply : { ...reply, error: packError(pipeline.failure) };
   }
 
   #collect(): (readonly [Tab, News])[] {

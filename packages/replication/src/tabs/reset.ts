@@ -197,7 +197,9 @@ export class Reset {
     if (this.rebase !== undefined) return this.rebase.dropped > 0;
     if (this.knowsOutcomes) return this.givenUp.length > 0;
     const { group, lastWrite, hasUnstored } = this.#former;
-    if (lastWrite === undefined || this.#update.epoch !== group.epoch) return hasUnstored;
+    if (lastWrite === undefined) return hasUnstored;
+    // The holder has decided about the writes that it took, also if it could not store them.
+    if (this.#update.epoch !== group.epoch) return hasUnstored && !this.taken.covers(lastWrite.actor, lastWrite.seq);
     return hasUnstored && (this.#state?.vector.get(lastWrite.actor) ?? 0) < lastWrite.seq;
   }
 

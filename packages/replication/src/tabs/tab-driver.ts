@@ -91,7 +91,10 @@ export class TabDriver extends Driver {
   /** Hands the holder what is new to it: this tab's own runs, and states that it has moved aside. */
   async handOver({ records = [], superseded = [], notes = [] }: GroupCommit): Promise<void> {
     for (const { id, bytes } of records) this.copies.get(encodeGroupId(id))?.committed(decodeRuns(bytes));
-    const written = [...this.copies.values()].filter(({ outbox }) => outbox.length > 0);
+    const { only } = this.core.pipeline;
+    const written = [...this.copies.values()].filter(
+      ({ outbox, group }) => outbox.length > 0 && only?.has(group.key) !== false,
+    );
     if (written.length + superseded.length + notes.length === 0) return;
     for (const note of notes) this.#ignored?.push(note);
     this.#notes = notes;

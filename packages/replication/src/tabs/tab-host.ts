@@ -68,6 +68,7 @@ export class TabHost extends GroupHost {
 
   protected override committed(sync: boolean, signal: AbortSignal | undefined): Acknowledgement | undefined {
     const own = super.committed(sync, signal);
+    const isNew = own !== undefined && this.#copy.hasUnstored;
     const { resets } = this.#driver;
     const { hasFailed } = this.#driver.holder.save;
     const wait = async (): Promise<void> => {
@@ -77,8 +78,8 @@ export class TabHost extends GroupHost {
         await abortable(this.#driver.committed(), signal);
         this.#driver.core.pipeline.check();
       }
-      // The holder also passes on the events of a commit that has failed.
-      if (hasFailed) await this.#driver.link.call("node", ["sync", undefined, {}], signal);
+      // The holder also passes on the events of a commit that has failed. It confirms a write only if all of its group is stored.
+      if (hasFailed && !isNew) await this.#driver.link.call("node", ["sync", undefined, {}], signal);
     };
     return own || hasFailed ? { wait } : undefined;
   }

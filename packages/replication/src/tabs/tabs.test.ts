@@ -1,10 +1,12 @@
 // @module-tag deep
+import { randomBytes } from "node:crypto";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gCounter, lwwMap, orSet } from "@coppice/crdt";
 import { BaseGroupStore, type StorageBackend, memoryStorage } from "@coppice/storage";
 import { levelStorage } from "@coppice/storage/level";
+import { SimulatedDisk } from "@coppice/storage/testing";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { abortable } from "@coppice/storage/basics";
 import {
@@ -95,6 +97,30 @@ async function serve(options: NodeOptions = {}) {
 }
 
 describe("without a network", () => {
+  it.each(["leader", "follower"])(
+    "a %s's write above the quota blocks no smaller one, and can be deleted",
+    async (role) => {
+      const disk = new SimulatedDisk();
+      disk.faults.bytesMax = 300_000;
+      // Like IndexedDB, it cannot sync.
+      const storage = (): StorageBackend => {
+        const backend = disk.backend();
+        return Object.assign(backend, { capabilities: { ...backend.capabilities, sync: false } });
+      };
+      const files = lwwMap<Uint8Array>();
+      const tabs = [await tab({ storage: storage() }), await tab({ storage: storage() })];
+      const page = tabs[role === "leader" ? 0 : 1]!;
+      const [photo, row] = [await page.open("photo", files), await page.open("row", map)];
+      const written = photo.mutate((it) => it.set("a", new Uint8Array(randomBytes(400_000))));
+      await expect(Promise.resolve(written)).rejects.toMatchObject({ code: "APPLIED_NOT_DURABLE" });
+      for (const n of [1, 2]) await row.mutate((it) => it.set("n", n));
+      await using afterCrash = await createNode({ types, storage: disk.clone().backend() });
+      expect((await afterCrash.open("row", map)).value()).toEqual({ n: 2 });
+      await page.delete("photo");
+      await page.sync();
+    },
+  );
+
   it("tabs see each other's groups and writes, and the store has them", async () => {
     const [a, b] = [await tab(), await tab()];
     expect(b.id).toBe(a.id);

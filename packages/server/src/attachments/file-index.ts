@@ -4,7 +4,7 @@ import "@coppice/storage/dispose-symbols";
 import { ReplicationError } from "@coppice/replication";
 import type { GroupId } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
-import { ignoring } from "./error.ts";
+import { hasCode, ignoring } from "./error.ts";
 import type { FileGroups, Index } from "./file-groups.ts";
 import { forEach } from "./in-order.ts";
 import { ATTACHMENT_BYTES_MAX, type AttachmentRef, badField, isId } from "./reference.ts";
@@ -100,10 +100,19 @@ export async function deleteFile(
   }
   // The reference may have arrived before the entry.
   const known = { ...(entry ?? nameless(id)), size: Math.max(entry?.size ?? 0, size), hash: entry?.hash || hash };
-  if (entry?.state !== "deleting") await record(index, { ...known, state: "deleting" });
-  const wasOnline = groups.saveState(groups.indexId).isOnline;
-  const [parts, manifest] = [groups.partIds(id, known.size), groups.partId(id, "manifest")];
   const { node } = groups;
+  const [parts, manifest] = [groups.partIds(id, known.size), groups.partId(id, "manifest")];
+  // A full disk takes no entry until the parts are gone. A deleted manifest hides the entry, and the next sweep removes it.
+  const unlessFull = async (write: () => PromiseLike<unknown>): Promise<void> => {
+    try {
+      await write();
+    } catch (error) {
+      if (!hasCode((error as Error).cause, "FULL") || (known.hash !== "" && node.group(manifest) === undefined))
+        throw error;
+    }
+  };
+  if (entry?.state !== "deleting") await unlessFull(() => record(index, { ...known, state: "deleting" }));
+  const wasOnline = groups.saveState(groups.indexId).isOnline;
   const remove = async (group: GroupId): Promise<void> => {
     checkAborted(signal);
     // Offline, no node can delete a group that it lacks.
@@ -119,7 +128,7 @@ export async function deleteFile(
   // A node that holds everything needs no peer, unless parts of a complete file have yet to arrive.
   const lacksNone = known.hash === "" || [...parts, manifest].every((part) => node.group(part) !== undefined);
   if ((wasOnline && groups.saveState(groups.indexId).isOnline) || (!groups.isPartial && lacksNone))
-    await index.mutate((map) => void map.delete(id));
+    await unlessFull(() => index.mutate((map) => void map.delete(id)));
 }
 
 /** Removes what this device has left of a file that is deleted: parts that came later or were set aside, and its pin. */

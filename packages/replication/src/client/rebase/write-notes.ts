@@ -1,6 +1,7 @@
 // The notes of all groups; `write-note.ts` defines one. Each note is stored with the commit of its write.
 import { type Dot, VersionVector } from "@coppice/crdt";
 import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
+import { allowSmaller } from "../../core/lifecycle/full-storage.ts";
 import { decodeJson, encodeJson } from "../../bytes.ts";
 import { HeldWrites, holdsNumber, writeNumber } from "../common/write-ids.ts";
 import { type DeletedState, NO_EVENT, type Part, WHOLE_GROUP, type WriteNote } from "./write-note.ts";
@@ -99,7 +100,11 @@ export class WriteNotes {
     const number = typeof write === "number" ? write : writeNumber(write);
     const note = { ...this.in(group).get(number), ...added, at: this.#now() };
     this.set(group, number, note);
-    this.#store(recordOf(group.id, number, note));
+    const record = recordOf(group.id, number, note);
+    const { deleted, ...rest } = note;
+    // The user has chosen to delete this state. It only serves a refusal of that, for which it stays in memory.
+    if (deleted?.isShared === false) allowSmaller(record, () => recordOf(group.id, number, rest));
+    this.#store(record);
   }
 
   /** Changes only the memory. */

@@ -82,6 +82,8 @@ export interface Commit {
   readonly ticket: number;
   readonly parts: ReadonlyMap<Group, Part>;
   readonly changes: CatalogueChanges;
+  /** The keys of the groups of a partial commit. */
+  readonly only?: ReadonlySet<string> | undefined;
 }
 
 export function emptyPart(group: Group): Part {

@@ -1,5 +1,5 @@
 // Collects what groups have to store into commits, and lets it leave the node afterwards.
-import { type GroupCommit, type GroupMeta, type GroupNote, encodeGroupId } from "@coppice/storage";
+import { type GroupCommit, type GroupMeta, type GroupNote, StorageError, encodeGroupId } from "@coppice/storage";
 import { ReplicationError, closed } from "../../error.ts";
 import type { NoticeSubject } from "../notice.ts";
 import type { Group } from "../directory/group.ts";
@@ -14,6 +14,7 @@ import {
   type Part,
   emptyPart,
 } from "./commit-contents.ts";
+import { FullStorage, shrinkNotes, takeChangesOf } from "./full-storage.ts";
 import { SnapshotRoom } from "./snapshot-room.ts";
 import type { UnstoredGroups } from "./unstored-groups.ts";
 
@@ -60,6 +61,14 @@ export interface PipelineEnvironment extends ContentsEnvironment {
 interface Waiter {
   readonly resolve: () => void;
   readonly reject: (reason: unknown) => void;
+  /** The only group that it waits for, if there is one. */
+  readonly key: string | undefined;
+}
+
+interface Failure {
+  readonly reason: unknown;
+  /** The keys of the groups that a partial commit has stored nevertheless. */
+  readonly stored?: ReadonlySet<string> | undefined;
 }
 
 /** A caller that waits for everything that was uncommitted at some moment: a commit, and snapshots. */
@@ -85,6 +94,8 @@ interface Barrier {
  * concerned succeeds. Until then no acknowledgement, vector or state of those groups leaves the node, because a peer
  * would take it as confirmation. Whether a failed commit has reached the disk is not known, so each of its groups is
  * read again first: its journal goes on where it really ends.
+ *
+ * A full storage still gets partial commits; see {@link FullStorage}. For all other groups, such a commit counts as a failed one.
  */
 export class CommitPipeline {
   readonly #environment: PipelineEnvironment;
@@ -115,10 +126,11 @@ export class CommitPipeline {
   #failingSince = Number.POSITIVE_INFINITY;
   #wantsSync = false;
   readonly #waiters = new Map<number, Waiter[]>();
-  readonly #failures = new Map<number, unknown>();
+  readonly #failures = new Map<number, Failure>();
+  #full: FullStorage | undefined;
   #barriers: Barrier[] = [];
   #hasEnded = false;
-  /** Why the last commit failed; no own writes until one succeeds. */
+  /** Why the last commit failed; see `checkChange`. */
   failure: unknown;
   /** Set in a fleet. Once the commit of some events is done: why the journal has refused one of them, if it has. */
   declare refusalOf: ((engine: GroupEngine, events: readonly Issued[]) => Error | undefined) | undefined;
@@ -135,6 +147,42 @@ export class CommitPipeline {
     if (this.failure === undefined) return;
     const message = "the storage refuses writes; local writes fail until it accepts them again";
     throw new ReplicationError("STORAGE_FAILED", message, { cause: this.failure });
+  }
+
+  /** The same before an own write to a group, or without one before a deletion. A full storage may have room for that. */
+  checkChange(written?: Group): void {
+    if (this.#full === undefined) return this.check();
+    if (written !== undefined && !(this.#full.takesWrites && this.#keepsJournal(written))) this.check();
+  }
+
+  /** A group has a new own event. */
+  wrote(group: Group): void {
+    if (this.#full?.takesWrites === true && this.#keepsJournal(group)) this.#full.ask(group.key);
+  }
+
+  /** Call after a group was deleted or forgotten. Calls back once the commit with that is done, unless it was stored before. */
+  whenRemoved(key: string, resolve: () => void, reject: (reason: unknown) => void, isAgain = false): void {
+    if (!this.#deleting.has(key) && !this.#isForgotten(key)) return resolve();
+    this.#full?.ask(key);
+    const message = "the group is gone from memory, but the storage refuses writes; repeat the call to try again";
+    const failed = (cause: unknown): void => {
+      // It may fit by itself. But own writes of the same commit may have moved the group's rows, and must not be left behind.
+      if (!isAgain && !this.#hasEnded && this.#full?.hadOwnEvents === false)
+        this.whenRemoved(key, resolve, reject, true);
+      else reject(this.#hasEnded ? cause : new ReplicationError("STORAGE_FAILED", message, { cause }));
+    };
+    const isUnderWay = this.#inFlight?.changes.deletions.includes(this.#deleting.get(key) as GroupMeta) === true;
+    this.whenCommitted(this.#lastTicket + (isUnderWay && this.#full === undefined ? 0 : 1), resolve, failed, key);
+  }
+
+  /** Whether a failure of the storage concerns a group. */
+  isFailing(group: Group): boolean {
+    return this.failure !== undefined && (this.#full === undefined || this.ticketOf(group, false) > 0);
+  }
+
+  /** The keys of the groups of the commit under way, if that is partial. */
+  get only(): ReadonlySet<string> | undefined {
+    return this.#inFlight?.only;
   }
 
   /** Whether nothing waits to be committed. */
@@ -168,16 +216,16 @@ export class CommitPipeline {
     return engine.ticket >= this.#failingSince ? this.#committedTicket + 1 : 0;
   }
 
-  /** Calls back once the commit of that number is done. */
-  whenCommitted(ticket: number, resolve: () => void, reject: (reason: unknown) => void): void {
+  /** Calls back once the commit of that number is done, or with `key` its part for that group. */
+  whenCommitted(ticket: number, resolve: () => void, reject: (reason: unknown) => void, key?: string): void {
     const failure = this.#failures.get(ticket);
-    if (failure !== undefined) return reject(failure);
+    if (failure !== undefined) return settle({ resolve, reject, key }, failure);
     // An outage may last for more retries than are remembered.
     if (ticket <= this.#committedTicket) return ticket < this.#failingSince ? resolve() : reject(this.failure);
     if (this.#hasEnded) return reject(closed());
     const waiters = this.#waiters.get(ticket);
-    if (waiters === undefined) this.#waiters.set(ticket, [{ resolve, reject }]);
-    else waiters.push({ resolve, reject });
+    if (waiters === undefined) this.#waiters.set(ticket, [{ resolve, reject, key }]);
+    else waiters.push({ resolve, reject, key });
     this.#environment.awaited();
   }
 
@@ -314,6 +362,7 @@ export class CommitPipeline {
     this.#unjournalled.delete(group);
     this.#published.delete(group);
     this.#unstored?.forget(group);
+    this.#full?.forget(group);
     this.#notDue(group);
     this.#next.repaired.delete(group);
     this.#deferred.delete(group);
@@ -399,7 +448,13 @@ export class CommitPipeline {
     if (this.isIdle && !this.#wantsSync && this.#barriers.length === 0) return;
     if (this.#inFlight === undefined && this.failure === undefined) return this.#start();
     // The group that a new try waited for may be gone.
-    if (this.#barriers.length > 0) this.retry();
+    if (this.#isAsked() || this.#barriers.length > 0) this.retry();
+  }
+
+  /** Whether there is something for a partial commit. An engine reports own events only once it has made a run of them. */
+  #isAsked(): boolean {
+    if (this.#full?.takesWrites === true) for (const { engine } of this.#dirty) engine?.ownRuns();
+    return this.#full?.isAsked === true;
   }
 
   /** Tries again after a failure. */
@@ -436,6 +491,8 @@ export class CommitPipeline {
     const unlocated = this.#unlocated.get(group);
     if (unlocated === undefined) return;
     unlocated.isAsked = false;
+    // The next commit cannot begin, so those who wait for it are told.
+    if (this.#inFlight === undefined && this.#full?.take().size) this.#refuse(++this.#lastTicket);
     this.#passBarriers(() => true);
   }
 
@@ -450,6 +507,9 @@ export class CommitPipeline {
   #start(): void {
     // A commit may begin in the middle of a tick: later events must not overtake those in it.
     this.publishAtOnce();
+    if (this.#isAsked() && this.#full?.isPartial(this.#dirty, this.#next) === true)
+      return this.#startPartial(this.#full.take());
+    this.#full?.take();
     const parts = this.#takeParts();
     const { deletions, repaired, notes } = this.#next;
     if (parts.size + deletions.length + repaired.size + notes.length === 0 && !this.#wantsSync) {
@@ -460,12 +520,26 @@ export class CommitPipeline {
       return this.#passBarriers(() => true);
     }
     this.#environment.role().committing?.({ parts, changes: this.#next });
-    this.#inFlight = { ticket: ++this.#lastTicket, parts, changes: this.#next };
+    if (this.#full !== undefined) shrinkNotes(this.#next);
+    this.#inFlight = { ticket: ++this.#lastTicket, parts, changes: this.#next, only: undefined };
     this.#next = new CatalogueChanges();
     let isSynced = this.#wantsSync;
     for (const group of parts.keys()) isSynced ||= this.#environment.durabilityOf(group) === "sync";
     this.#wantsSync = false;
     this.#contents.write(this.#inFlight, isSynced);
+  }
+
+  #startPartial(only: ReadonlySet<string>): void {
+    const parts = new Map<Group, Part>();
+    for (const group of this.#dirty) {
+      if (!only.has(group.key)) continue;
+      for (const set of [this.#dirty, this.#published]) set.delete(group);
+      parts.set(group, this.#part(group, false));
+    }
+    this.#environment.role().committing?.({ parts, changes: this.#next });
+    shrinkNotes(this.#next);
+    this.#inFlight = { ticket: ++this.#lastTicket, parts, changes: takeChangesOf(only, this.#next), only };
+    this.#contents.write(this.#inFlight, true);
   }
 
   /** The parts of the next commit: all changed groups, and as many due snapshots as it has room for. */
@@ -530,29 +604,38 @@ export class CommitPipeline {
     this.#inFlight = undefined;
     if (failure === undefined) this.#succeeded(commit);
     else this.#failed(commit, failure);
-    const holdsBack = failure !== undefined || commit.ticket < this.#environment.syncTicket();
+    const holdsBack = this.failure !== undefined || commit.ticket < this.#environment.syncTicket();
     if (!holdsBack) for (const part of this.#heldBack.splice(0)) this.#finish(part);
     for (const part of commit.parts.values()) {
       if (failure === undefined) this.#environment.stored(part.group);
       if (!holdsBack) this.#finish(part);
       else {
         // A deletion leaves only once it is stored. Without it, a row that was moved out of its group would be in both places.
-        const isAny = failure !== undefined && this.#deleting.size > 0;
+        const isAny = this.failure !== undefined && this.#deleting.size > 0;
         const waits = (fresh: FreshRun): boolean => this.#environment.storesFirst(part.group, fresh, isAny);
         const held = part.fresh.filter(waits);
         if (held.length > 0) this.#heldBack.push({ ...part, fresh: held, afterwards: [] });
         this.#finish({ ...part, fresh: part.fresh.filter((fresh) => !waits(fresh)) });
       }
     }
-    const waiters = this.#takeWaiters(commit.ticket);
-    if (failure !== undefined) {
-      for (const { reject } of waiters) reject(failure);
-      return this.#passBarriers(() => true);
+    if (this.failure !== undefined) {
+      this.#refuse(commit.ticket, failure === undefined ? commit.only : undefined);
+      if (failure !== undefined) this.#passBarriers(() => true);
+      if (failure === undefined || this.#isAsked()) this.flush();
+      return;
     }
-    for (const { resolve } of waiters) resolve();
+    for (const { resolve } of this.#takeWaiters(commit.ticket)) resolve();
     for (const callback of commit.changes.afterwards) callback();
     this.#passBarriers(({ ticket, due }) => ticket <= commit.ticket && due.size === 0);
     this.flush();
+  }
+
+  /** The commit of that number has stored nothing, or only some groups. */
+  #refuse(ticket: number, stored?: ReadonlySet<string>): void {
+    const failure = { reason: this.failure, stored };
+    this.#failures.set(ticket, failure);
+    if (this.#failures.size > FAILURES_MAX) this.#failures.delete(this.#failures.keys().next().value ?? 0);
+    for (const waiter of this.#takeWaiters(ticket)) settle(waiter, failure);
   }
 
   /** The commit of that number is over. */
@@ -566,12 +649,14 @@ export class CommitPipeline {
   #recovered(): void {
     if (this.failure !== undefined) this.#environment.notice("STORAGE_RECOVERED", "the storage accepts writes again");
     this.failure = undefined;
+    this.#full = undefined;
     this.#failingSince = Number.POSITIVE_INFINITY;
     this.#unstored?.stored(this.#dirty);
   }
 
   #succeeded(commit: Commit): void {
-    this.#recovered();
+    if (commit.only === undefined) this.#recovered();
+    else for (const { engine } of commit.parts.values()) if (engine?.ticket === commit.ticket) engine.ticket = 0;
     for (const meta of commit.changes.deletions) {
       const key = encodeGroupId(meta.id);
       if (this.#deleting.get(key) === meta) this.#deleting.delete(key);
@@ -585,8 +670,11 @@ export class CommitPipeline {
     if (this.failure === undefined) for (const group of this.#dirty) this.#unstored?.failed.add(group);
     this.failure = failure;
     this.#failingSince = Math.min(this.#failingSince, commit.ticket);
-    this.#failures.set(commit.ticket, failure);
-    if (this.#failures.size > FAILURES_MAX) this.#failures.delete(this.#failures.keys().next().value ?? 0);
+    // A fleet's commits belong together until its journal has judged them.
+    const isFull = failure instanceof StorageError && failure.code === "FULL" && this.refusalOf === undefined;
+    const meanwhile = (): string[] => [...this.#dirty, ...this.#next.deletions].map(({ id }) => encodeGroupId(id));
+    this.#full = isFull ? (this.#full ?? new FullStorage(meanwhile())) : undefined;
+    this.#full?.failed(commit);
     if (isNew) {
       const message = `a commit failed; local writes are refused until one succeeds: ${String(failure)}`;
       this.#environment.notice("STORAGE_FAILED", message);
@@ -633,6 +721,11 @@ export class CommitPipeline {
     this.#barriers = this.#barriers.filter((barrier) => !passed.includes(barrier));
     for (const { callback } of passed) callback();
   }
+}
+
+function settle({ resolve, reject, key }: Waiter, { reason, stored }: Failure): void {
+  if (key !== undefined && stored?.has(key) === true) resolve();
+  else reject(reason);
 }
 
 function isUnpublished({ isPublished }: FreshRun): boolean {

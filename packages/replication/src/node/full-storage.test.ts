@@ -1,0 +1,120 @@
+// Random writes, transactions and deletions on a storage with a quota. Whatever was acknowledged must survive a crash.
+import { randomBytes } from "node:crypto";
+import { lwwMap } from "@coppice/crdt";
+import { SimulatedDisk } from "@coppice/storage/testing";
+import fc from "fast-check";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { type BaseNode, createClient, createMemoryNetwork, createNode } from "../index.ts";
+
+const map = lwwMap<Uint8Array>();
+const QUOTA = 500_000;
+const options = { types: [map], onNotice() {} };
+const noise = (bytes: number): Uint8Array => new Uint8Array(randomBytes(bytes));
+const codeOf = (call: () => PromiseLike<unknown>): Promise<string> =>
+  (async () => await call())().then(
+    () => "done",
+    ({ code }: { code: string }) => code,
+  );
+
+async function start(role: string): Promise<{ node: BaseNode; disk: SimulatedDisk }> {
+  const disk = new SimulatedDisk();
+  disk.faults.bytesMax = QUOTA;
+  const storage = disk.backend();
+  if (role === "member") return { disk, node: await createNode({ ...options, storage }) };
+  const network = createMemoryNetwork();
+  const access = { identify: (id: string) => ({ id, rules: { delete: [["g"]] } }) };
+  const server = await createNode({ ...options, clients: network.transport("server"), access });
+  onTestFinished(() => server.close());
+  const node = await createClient({ ...options, storage, transport: network.transport("ann"), credential: "ann" });
+  await node.connect("memory:/server");
+  await expect.poll(() => node.login, { interval: 1 }).toBe("accepted");
+  if (role === "offline client") await node.disconnect(server.id);
+  return { node, disk };
+}
+
+async function keysAfterCrash(disk: SimulatedDisk, names: readonly string[]): Promise<Map<string, string[]>> {
+  const copy = disk.clone();
+  delete copy.faults.bytesMax;
+  await using node = await createClient({ ...options, storage: copy.backend() });
+  const found = new Map<string, string[]>();
+  for (const name of names) {
+    const isThere = (node.group(["g", name])?.phase ?? "deleted") !== "deleted";
+    found.set(name, isThere ? Object.keys((await node.open(["g", name], map)).value()).sort() : []);
+  }
+  return found;
+}
+
+describe.each(["member", "client", "offline client"])("a %s whose storage is full", (role) => {
+  test("stores smaller writes beside one that does not fit, and recovers when that is deleted", async () => {
+    const { node, disk } = await start(role);
+    await using _ = node;
+    const [photo, row] = [await node.open(["g", "photo"], map), await node.open(["g", "row"], map)];
+    expect(await codeOf(() => photo.mutate((it) => it.set("a", noise(QUOTA))))).toBe("APPLIED_NOT_DURABLE");
+    await row.mutate((it) => it.set("title", noise(10)));
+    expect(await codeOf(() => node.sync())).toBe("STORAGE_FAILED");
+    await row.mutate((it) => it.set("text", noise(10)));
+    expect((await keysAfterCrash(disk, ["row"])).get("row")).toEqual(["text", "title"]);
+    await node.delete(photo.id);
+    await node.sync();
+  });
+
+  test("refuses writes once a small one has failed, and still deletes", async () => {
+    const { node, disk } = await start(role);
+    await using _ = node;
+    const [photo, row] = [await node.open(["g", "photo"], map), await node.open(["g", "row"], map)];
+    await photo.mutate((it) => it.set("a", noise(QUOTA - 30_000)));
+    expect(await codeOf(() => row.mutate((it) => it.set("a", noise(40_000))))).toBe("APPLIED_NOT_DURABLE");
+    expect(await codeOf(() => row.mutate((it) => it.set("b", noise(1))))).toBe("STORAGE_FAILED");
+    await node.delete(photo.id);
+    await node.sync();
+    expect(await keysAfterCrash(disk, ["photo", "row"])).toEqual(new Map(Object.entries({ photo: [], row: ["a"] })));
+  });
+
+  const NAMES = ["a", "b", "c", "d", "e"];
+  const name = fc.constantFrom(...NAMES);
+  const step = fc.oneof(
+    {
+      weight: 4,
+      arbitrary: fc.record({
+        writes: fc.uniqueArray(name, { minLength: 1, maxLength: 2 }),
+        bytes: fc.constantFrom(9, 9, 9, 90_000, QUOTA),
+        waits: fc.boolean(),
+      }),
+    },
+    fc.record({ deletes: name }),
+    fc.record({ syncs: fc.constant(true) }),
+  );
+
+  test("keeps what it has acknowledged, and stores the writes of one tick together", async () => {
+    const property = fc.asyncProperty(fc.array(step, { minLength: 8, maxLength: 20 }), async (steps) => {
+      const { node, disk } = await start(role);
+      const groups = new Map(
+        await Promise.all(NAMES.map(async (one) => [one, await node.open(["g", one], map)] as const)),
+      );
+      const writes: { key: string; names: string[]; outcome: Promise<string[]> }[] = [];
+      const deleted = new Map<string, string>();
+      for (const [index, one] of steps.entries()) {
+        if ("syncs" in one) await codeOf(() => node.sync());
+        else if ("deletes" in one) deleted.set(one.deletes, await codeOf(() => node.delete(["g", one.deletes])));
+        else {
+          const [key, names] = [`k${index}`, one.writes.filter((each) => !deleted.has(each))];
+          const write = (each: string): Promise<string> =>
+            codeOf(() => groups.get(each)!.mutate((it) => it.set(key, noise(one.bytes))));
+          writes.push({ key, names, outcome: Promise.all(names.map(write)) });
+          await (one.waits ? writes.at(-1)?.outcome : Promise.resolve());
+        }
+      }
+      await Promise.all(writes.map(({ outcome }) => outcome));
+      const found = await keysAfterCrash(disk, NAMES);
+      for (const [each, outcome] of deleted) if (outcome === "done") expect(found.get(each), each).toEqual([]);
+      for (const { key, names, outcome } of writes) {
+        const isStored = names.filter((each) => !deleted.has(each)).map((each) => found.get(each)?.includes(key));
+        expect(new Set(isStored).size, key).toBeLessThan(2);
+        if ((await outcome).includes("done")) expect(isStored, key).not.toContain(false);
+      }
+      for (const each of NAMES) await codeOf(() => node.delete(["g", each]));
+      await node.close();
+    });
+    await fc.assert(property, { seed: Number(process.env["SEED"] ?? 1), numRuns: Number(process.env["RUNS"] ?? 8) });
+  });
+});
