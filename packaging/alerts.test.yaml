@@ -27,6 +27,14 @@ tests:
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
   - interval: 1m
     input_series:
+      - { series: 'coppice_condition{condition="low-space", instance="bad"}', values: 0x9 1x60 }
+      - { series: 'coppice_condition{condition="low-space", instance="good"}', values: 0x59 1 0x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="CoppiceDiskLow", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
       - { series: 'coppice_snapshot_timestamp_seconds{instance="bad"}', values: -3600+0x70 }
       - { series: 'coppice_snapshot_timestamp_seconds{instance="good"}', values: -3600+0x70 }
       - { series: 'coppice_journal_bytes{instance="bad"}', values: 100000000x70 }

@@ -23,6 +23,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write to its storage"
           runbook: docs/operations/runbook.md#the-storage-refuses-writes
+      - alert: CoppiceDiskLow
+        expr: coppice_condition{condition="low-space"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is running out of disk space"
+          runbook: docs/operations/runbook.md#a-disk-is-full
       - alert: CoppiceSnapshotsStalled
         expr: time() - coppice_snapshot_timestamp_seconds > 3600 and coppice_journal_bytes > 64 * 1024 * 1024
         for: 30m

@@ -24,6 +24,7 @@ const VIEWS: Record<ConditionKind, { readonly alert: string; readonly gauge?: Re
   removed: { alert: "CoppiceRemoved", isUnready: true },
   copying: { alert: "CoppiceNotCaughtUp", gauge: /^coppice_caught_up 0/m, isUnready: true },
   damaged: { alert: "CoppiceDataDamaged" },
+  "low-space": { alert: "CoppiceDiskLow" },
   stuck: { alert: "CoppiceGroupsStuck", gauge: /^coppice_stuck_groups 1/m },
   "members-missing": { alert: "CoppiceMembersMissing", gauge: /^coppice_members_missing 1/m },
 };

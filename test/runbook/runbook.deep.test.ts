@@ -1,8 +1,11 @@
 // Performs each procedure of docs/operations/runbook.md under steady writes, and then compares all data with what was acknowledged.
-import { expect, onTestFailed, test } from "vitest";
+import { randomBytes } from "node:crypto";
+import { mkdir } from "node:fs/promises";
+import { expect, onTestFailed, onTestFinished, test } from "vitest";
 import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
+import { SmallDisk } from "../checkers/members/small-disk.ts";
 import { compare } from "./comparison.ts";
-import type { Endpoint } from "./endpoint.ts";
+import { type Endpoint, groupPath, request } from "./endpoint.ts";
 import { Ledger } from "./ledger.ts";
 import { Machine } from "./machine.ts";
 import { PROCEDURES, type Procedure, type Scene } from "./procedures.ts";
@@ -23,6 +26,8 @@ const WITHOUT_TRANSCRIPT = [
   "A feed is behind",
   "Devices cannot use a relay",
 ];
+
+const FULL_DISK = "A disk is full";
 
 interface Cluster extends Omit<Scene, "page"> {
   readonly nodes: () => Endpoint[];
@@ -60,10 +65,21 @@ async function arrangeMembers({ oslo, berlin, ledger, nodes }: Cluster, { isAlon
   }
 }
 
+/** Appends to two logs until the node refuses that. */
+async function fillLogs({ endpoint }: Machine): Promise<void> {
+  for (let n = 0; n < 10_000; n++) {
+    const operations = [{ op: "append", args: [randomBytes(15_000).toString("base64")] }];
+    const path = `${groupPath(`logs/y${2025 + (n % 2)}`)}/operations`;
+    if ((await request(endpoint, path, { type: "orlog", operations })).status !== 200) return;
+  }
+  throw new Error("the disk does not get full");
+}
+
 test("each section with a transcript has a procedure", () => {
   const titles = [...SECTIONS.keys()];
   expect(titles.filter((title) => SECTIONS.get(title)?.length === 0)).toEqual(WITHOUT_TRANSCRIPT);
-  expect(new Set([...PROCEDURES.map(({ section }) => section), ...WITHOUT_TRANSCRIPT])).toEqual(new Set(titles));
+  const performed = [...PROCEDURES.map(({ section }) => section), FULL_DISK];
+  expect(new Set([...performed, ...WITHOUT_TRANSCRIPT])).toEqual(new Set(titles));
 });
 
 test.runIf(isLinux)("the runbook leads out of every situation, and loses only what it says", LIMIT, async () => {
@@ -95,4 +111,22 @@ test.runIf(isLinux)("the comparison fails if one domain has returned to an older
   await oslo.run("rm -r /var/lib/coppice/archive; mv older /var/lib/coppice/archive");
   await oslo.start();
   await expect(compare(nodes(), ledger)).rejects.toThrow(/^differences: \d+(\noslo: LOST .*"archive\/.*)+$/);
+});
+
+test.runIf(isLinux)("the runbook frees the full disk of a single node, also after a kill", LIMIT, async ({ skip }) => {
+  const oslo = new Machine("oslo", await temporaryDirectory());
+  await mkdir(oslo.local("/var/lib/coppice-backups"), { recursive: true });
+  const disk = SmallDisk.mount(oslo.local("/var/lib/coppice"), 12) ?? skip("mounting a file system is not permitted");
+  onTestFinished(() => disk.discard());
+  await oslo.install();
+  await oslo.start();
+  await oslo.run("coppice add orders/count 42 --ack sync");
+  await fillLogs(oslo);
+  await oslo.service.stop("SIGKILL");
+  await oslo.start();
+  await oslo.untilMetric('coppice_condition{condition="low-space"} 1');
+  await fillLogs(oslo);
+  await new Transcript(FULL_DISK, { oslo }).typeRest();
+  await oslo.untilMetric('coppice_condition{condition="low-space"} 0');
+  expect(await oslo.run("coppice get orders/count")).toBe("42");
 });

@@ -7,6 +7,7 @@ const STATES = {
   removed: ["bad", "Removed"],
   copying: ["warn", "Catching up"],
   damaged: ["bad", "Data is damaged"],
+  "low-space": ["warn", "Disk is low"],
   stuck: ["warn", "Groups are stuck"],
   "members-missing": ["warn", "Members missing"],
 };

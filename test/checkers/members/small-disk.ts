@@ -19,9 +19,9 @@ export class SmallDisk {
   }
 
   /** Mounts one at a new directory. Undefined without the right to mount. */
-  static mount(path: string): SmallDisk | undefined {
+  static mount(path: string, mebibytes: number = MEBIBYTES): SmallDisk | undefined {
     mkdirSync(path);
-    const { status } = spawnSync("mount", ["-t", "tmpfs", "-o", `size=${MEBIBYTES}m`, "tmpfs", path]);
+    const { status } = spawnSync("mount", ["-t", "tmpfs", "-o", `size=${mebibytes}m`, "tmpfs", path]);
     return status === 0 ? new SmallDisk(path) : undefined;
   }
 
@@ -39,6 +39,12 @@ export class SmallDisk {
     rmSync(join(this.path, "filler"), { force: true });
   }
 
+  /** Unmounts it with its files. */
+  discard(): void {
+    this.#detach();
+    process.off("exit", this.#detach);
+  }
+
   /** Leaves the files at their paths, because a round with a violation keeps them. */
   unmount(): void {
     const kept = `${this.path}-kept`;
@@ -46,8 +52,7 @@ export class SmallDisk {
       this.free();
       cpSync(this.path, kept, { recursive: true });
     } finally {
-      this.#detach();
-      process.off("exit", this.#detach);
+      this.discard();
     }
     renameSync(kept, this.path);
   }

@@ -8,6 +8,7 @@ export type ConditionKind =
   | "removed"
   | "copying"
   | "damaged"
+  | "low-space"
   | "stuck"
   | "members-missing";
 
@@ -17,6 +18,7 @@ export const CONDITION_KINDS: readonly ConditionKind[] = [
   "removed",
   "copying",
   "damaged",
+  "low-space",
   "stuck",
   "members-missing",
 ];

@@ -54,12 +54,18 @@ export class NodeHealth {
   async start(): Promise<void> {
     await this.imports.load();
     await this.losses.review();
+    await this.#lookAtDisks();
     const timer = setInterval(() => {
+      void this.#lookAtDisks();
       void this.losses.review();
       if (this.#probeFailure !== undefined) void this.probeStorage();
     }, REVIEW_MS);
     timer.unref?.();
     this.#driver.onStop(() => clearInterval(timer));
+  }
+
+  async #lookAtDisks(): Promise<void> {
+    await Promise.all((this.#services.storage.spaces?.() ?? []).map((space) => space.look()));
   }
 
   /** A daemon also knows names, and members that it has never linked with. */
@@ -69,7 +75,8 @@ export class NodeHealth {
 
   /** The most urgent first. */
   conditions(): Condition[] {
-    return [...this.ofNode(), ...this.losses.conditions(), ...groupConditions(this.#driver.core), ...this.#ofMembers()];
+    const ofGroups = groupConditions(this.#driver.core);
+    return [...this.ofNode(), ...this.losses.conditions(), ...this.#ofDisks(), ...ofGroups, ...this.#ofMembers()];
   }
 
   /** The start of the list, which has all that blocks readiness, and looks at no group. */
@@ -78,6 +85,8 @@ export class NodeHealth {
     const copying = this.firstCopy() ?? [...watches].map((watch) => watch.look()).find(Boolean);
     const failure = this.#driver.core.pipeline.failure ?? this.#probeFailure;
     if (failure !== undefined) yield blocking("cannot-store", `writes do not reach the storage: ${causeOf(failure)}`);
+    else if (this.#services.storage.spaces?.().some(({ isFull }) => isFull) === true)
+      yield blocking("cannot-store", "writes do not reach the storage: the disk is full: only its reserve is left");
     else if (this.#services.fleet?.stats().isStalled === true)
       yield blocking("cannot-store", "reads or commits in the database make no progress");
     // A node that catches up has commits of thousands of groups, which is no fault of its disk.
@@ -140,6 +149,11 @@ export class NodeHealth {
     if (core.pipeline.failure !== undefined) await this.#driver.settled();
     await storage.sync();
     core.pipeline.check();
+  }
+
+  *#ofDisks(): Generator<Condition> {
+    const shortages = (this.#services.storage.spaces?.() ?? []).flatMap(({ shortage }) => shortage ?? []);
+    if (shortages.length > 0) yield { kind: "low-space", message: shortages.join("; "), blocksReadiness: false };
   }
 
   *#ofMembers(): Generator<Condition> {

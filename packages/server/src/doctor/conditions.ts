@@ -15,6 +15,7 @@ export const REMEDIES: Remedies = {
   "clock-wrong": "Set this machine's clock (NTP). No restart is needed.",
   removed: 'Run "coppice members" on another node. Add this one there again, or stop it.',
   copying: "Wait before you stop another node.",
+  "low-space": "Enlarge the volume, free other files on it, or delete groups.",
   stuck: 'Run "coppice verify", and search the logs of both nodes for STUCK and TYPE_CONFLICT.',
   lost: LOSS,
   incomplete: LOSS,
@@ -34,7 +35,7 @@ export function resultsOf(
     conditions
       .filter((condition) => condition.kind === kind)
       .map(({ damage = "lost", message, groups }): Result => ({
-        severity: kind === "copying" || kind === "stuck" ? "warning" : "error",
+        severity: kind === "copying" || kind === "stuck" || kind === "low-space" ? "warning" : "error",
         condition: kind,
         message,
         remedy: remedies[kind === "damaged" ? damage : kind],

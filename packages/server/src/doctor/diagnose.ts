@@ -59,7 +59,7 @@ export function diagnose(facts: Facts): Finding[] {
 }
 
 function* storage({ conditions, notices }: Facts): Generator<Result> {
-  yield* resultsOf(conditions, ["cannot-store", "damaged"]);
+  yield* resultsOf(conditions, ["cannot-store", "damaged", "low-space"]);
   const damage = notices.find(({ code }) => code === "STORAGE_DAMAGED");
   if (damage !== undefined && !conditions.some(({ kind }) => kind === "damaged"))
     yield warning(`damage was found since the start: ${damage.message}`, "Check the disk.");
