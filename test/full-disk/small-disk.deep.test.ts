@@ -1,0 +1,125 @@
+// Fills a real small disk through a node, and empties it again. A seed chooses the disk, the writes and the restarts.
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { readdirSync, statSync } from "node:fs";
+import { isBuiltin } from "node:module";
+import { join } from "node:path";
+import { type Node, type StorageBackend, createNode, lwwRegister } from "coppice";
+import { levelStorage } from "coppice/level";
+import { lmdbStorage } from "coppice/lmdb";
+import { sqliteStorage } from "coppice/sqlite";
+import fc from "fast-check";
+import { expect, onTestFinished, test } from "vitest";
+import { seeds } from "../../scripts/turns.mjs";
+import { SmallDisk } from "../checkers/members/small-disk.ts";
+import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
+
+const MIB = 2 ** 20;
+const HANG = { timeout: 60_000, interval: 200 };
+const register = lwwRegister<Uint8Array>();
+const ENGINES: Record<string, (path: string) => StorageBackend> = {
+  level: levelStorage,
+  lmdb: lmdbStorage,
+  ...(isBuiltin("node:sqlite") && { sqlite: sqliteStorage }),
+};
+const plans = fc.record({
+  diskMib: fc.constantFrom(8, 24, 60, 130),
+  valueBytes: fc.constantFrom(20_000, 200_000, 900_000),
+  restarts: fc.boolean(),
+  isScattered: fc.boolean(),
+});
+
+async function mount(mebibytes: number): Promise<string | undefined> {
+  const disk = SmallDisk.mount(join(await temporaryDirectory(), "disk"), mebibytes);
+  if (disk !== undefined) onTestFinished(() => disk.discard());
+  return disk?.path;
+}
+
+/** Resolves to the code of the storage's error, or to "stored". */
+async function put(node: Node, id: string, bytes: Uint8Array): Promise<string> {
+  using group = await node.open(id, register);
+  try {
+    await group.mutate((it) => it.set(bytes));
+    return "stored";
+  } catch (error) {
+    return ((error as Error).cause as { code: string }).code;
+  }
+}
+
+const cases = Object.keys(ENGINES).flatMap((engine) =>
+  seeds(Number(process.env["RUNS"] ?? 1)).map((seed) => ({
+    engine,
+    seed,
+    ...fc.sample(fc.noBias(plans), { seed, numRuns: 1 })[0],
+  })),
+);
+
+test.for(cases)(
+  "$engine, seed $seed: a disk of $diskMib MiB that values of $valueBytes bytes have filled can be emptied",
+  { timeout: 600_000 },
+  async ({ engine, diskMib = 0, valueBytes = 0, restarts, isScattered }, { skip }) => {
+    const path = (await mount(diskMib)) ?? skip("mounting a file system is not permitted");
+    const start = (): Promise<Node> =>
+      createNode({ types: [register], storage: ENGINES[engine]!(join(path, "data")), onNotice() {} });
+    let node = await start();
+    onTestFinished(() => node.close().catch(() => {}));
+    const stored = new Map<string, Uint8Array>();
+    let [outcome, wasWarned] = ["stored", false];
+    for (let n = 0; outcome === "stored"; n++) {
+      const [id, bytes] = [isScattered ? crypto.randomUUID() : `g${1e6 + n}`, new Uint8Array(randomBytes(valueBytes))];
+      wasWarned = node.conditions().some(({ kind }) => kind === "low-space");
+      outcome = await put(node, id, bytes);
+      if (outcome === "stored") stored.set(id, bytes);
+    }
+    expect(outcome).toBe("FULL");
+    // One large value can take all that lies between the warning and the reserve.
+    if (valueBytes < (diskMib * MIB) / 100) expect(wasWarned).toBe(true);
+    // A journal and a snapshot each hold a value.
+    expect(2 * stored.size * valueBytes).toBeGreaterThan(0.35 * diskMib * MIB);
+
+    if (restarts) node = await node.close().then(start, start);
+    for (const [index, id] of [...stored.keys()].entries()) {
+      if (index % 3 === 2) continue;
+      await node.delete(id);
+      stored.delete(id);
+    }
+    const large = new Uint8Array(randomBytes(Math.min(diskMib * 20_000, 1e6)));
+    await expect.poll(() => node.sync().then(() => "synced", String), HANG).toBe("synced");
+    await expect.poll(() => put(node, "afterwards", large), HANG).toBe("stored");
+    stored.set("afterwards", large);
+    await expect.poll(() => node.conditions(), HANG).toEqual([]);
+
+    // LMDB may lack the room for snapshots of all groups at once.
+    node = await node.close().then(start, engine === "lmdb" ? start : undefined);
+    for (const [id, bytes] of stored) {
+      using group = await node.open(id, register);
+      expect(Buffer.compare(group.value() ?? new Uint8Array(), bytes), id).toBe(0);
+    }
+  },
+);
+
+test.for(Object.keys(ENGINES))(
+  "%s: a disk that never had room for a reserve takes writes",
+  async (engine, { skip }) => {
+    const path = (await mount(600)) ?? skip("mounting a file system is not permitted");
+    const start = (): Promise<Node> => createNode({ types: [register], storage: ENGINES[engine]!(join(path, "data")) });
+    {
+      await using node = await start();
+      for (let n = 0; n < 40; n++) await put(node, `g${n}`, new Uint8Array(randomBytes(200_000)));
+    }
+    await (await start()).close();
+    const used = Number(execFileSync("df", ["--output=used", "-k", path]).toString().split("\n")[1]);
+    execFileSync("mount", ["-o", `remount,size=${used + 700}k`, path]);
+    await using node = await start();
+    expect(node.conditions()).toMatchObject([{ kind: "low-space", blocksReadiness: false }]);
+    expect(await put(node, "small", new Uint8Array(randomBytes(1000)))).toBe("stored");
+  },
+);
+
+test("a new node occupies no space for its reserve", async () => {
+  const path = await temporaryDirectory();
+  await using node = await createNode({ types: [register], storage: levelStorage(path) });
+  await put(node, "small", new Uint8Array(10));
+  const sizes = readdirSync(path, { recursive: true, encoding: "utf8" }).map((name) => statSync(join(path, name)).size);
+  expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(100_000);
+});
