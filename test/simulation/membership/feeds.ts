@@ -163,9 +163,10 @@ class FeedWorld extends MembershipWorld {
   }
 
   async #unrestOf(site: Site, node: Node): Promise<Unrest | undefined> {
-    // A member that has left without reaching this one counts for its majority, until the operator removes it.
+    // A member counts for this one's majority until the operator removes it here, if the news of its leaving or removal has not arrived.
     const absent = new NodeInternals(node).membership.absent();
-    for (const { name, hasLeft } of this.sites) if (hasLeft && absent.includes(name)) this.tellBan(site, name);
+    for (const { name, hasLeft } of this.sites)
+      if ((hasLeft || this.banned.has(name)) && absent.includes(name)) this.tellBan(site, name);
     const sink = this.#sinks.get(site) as Sink;
     if (feedStatus(node).some(({ pending, isActive }) => pending > 0 || !isActive))
       return ["feed", `${site.name} has the backlog ${JSON.stringify(feedStatus(node))}`];
