@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { join } from "node:path";
-import { type Node, type StorageBackend, createNode, lwwRegister } from "coppice";
+import { type Node, createNode, lwwRegister } from "coppice";
 import { levelStorage } from "coppice/level";
 import { lmdbStorage } from "coppice/lmdb";
 import { sqliteStorage } from "coppice/sqlite";
@@ -17,11 +17,8 @@ import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
 const MIB = 2 ** 20;
 const HANG = { timeout: 60_000, interval: 200 };
 const register = lwwRegister<Uint8Array>();
-const ENGINES: Record<string, (path: string) => StorageBackend> = {
-  level: levelStorage,
-  lmdb: lmdbStorage,
-  ...(isBuiltin("node:sqlite") && { sqlite: sqliteStorage }),
-};
+const STORAGES = { level: levelStorage, lmdb: lmdbStorage, sqlite: sqliteStorage };
+const ENGINES = (["level", "lmdb", "sqlite"] as const).filter((name) => name !== "sqlite" || isBuiltin("node:sqlite"));
 const plans = fc.record({
   diskMib: fc.constantFrom(8, 24, 60, 130),
   valueBytes: fc.constantFrom(20_000, 200_000, 900_000),
@@ -46,7 +43,7 @@ async function put(node: Node, id: string, bytes: Uint8Array): Promise<string> {
   }
 }
 
-const cases = Object.keys(ENGINES).flatMap((engine) =>
+const cases = ENGINES.flatMap((engine) =>
   seeds(Number(process.env["RUNS"] ?? 1)).map((seed) => ({
     engine,
     seed,
@@ -60,7 +57,7 @@ test.for(cases)(
   async ({ engine, diskMib = 0, valueBytes = 0, restarts, isScattered }, { skip }) => {
     const path = (await mount(diskMib)) ?? skip("mounting a file system is not permitted");
     const start = (): Promise<Node> =>
-      createNode({ types: [register], storage: ENGINES[engine]!(join(path, "data")), onNotice() {} });
+      createNode({ types: [register], storage: STORAGES[engine](join(path, "data")), onNotice() {} });
     let node = await start();
     onTestFinished(() => node.close().catch(() => {}));
     const stored = new Map<string, Uint8Array>();
@@ -73,7 +70,7 @@ test.for(cases)(
     }
     expect(outcome).toBe("FULL");
     // One large value can take all that lies between the warning and the reserve.
-    if (valueBytes < (diskMib * MIB) / 100) expect(wasWarned).toBe(true);
+    expect(wasWarned || valueBytes > (diskMib * MIB) / 100).toBe(true);
     // A journal and a snapshot each hold a value.
     expect(2 * stored.size * valueBytes).toBeGreaterThan(0.35 * diskMib * MIB);
 
@@ -93,28 +90,25 @@ test.for(cases)(
     node = await node.close().then(start, engine === "lmdb" ? start : undefined);
     for (const [id, bytes] of stored) {
       using group = await node.open(id, register);
-      expect(Buffer.compare(group.value() ?? new Uint8Array(), bytes), id).toBe(0);
+      expect([id, Buffer.compare(group.value() ?? new Uint8Array(), bytes)]).toEqual([id, 0]);
     }
   },
 );
 
-test.for(Object.keys(ENGINES))(
-  "%s: a disk that never had room for a reserve takes writes",
-  async (engine, { skip }) => {
-    const path = (await mount(600)) ?? skip("mounting a file system is not permitted");
-    const start = (): Promise<Node> => createNode({ types: [register], storage: ENGINES[engine]!(join(path, "data")) });
-    {
-      await using node = await start();
-      for (let n = 0; n < 40; n++) await put(node, `g${n}`, new Uint8Array(randomBytes(200_000)));
-    }
-    await (await start()).close();
-    const used = Number(execFileSync("df", ["--output=used", "-k", path]).toString().split("\n")[1]);
-    execFileSync("mount", ["-o", `remount,size=${used + 700}k`, path]);
+test.for(ENGINES)("%s: a disk that never had room for a reserve takes writes", async (engine, { skip }) => {
+  const path = (await mount(600)) ?? skip("mounting a file system is not permitted");
+  const start = (): Promise<Node> => createNode({ types: [register], storage: STORAGES[engine](join(path, "data")) });
+  {
     await using node = await start();
-    expect(node.conditions()).toMatchObject([{ kind: "low-space", blocksReadiness: false }]);
-    expect(await put(node, "small", new Uint8Array(randomBytes(1000)))).toBe("stored");
-  },
-);
+    for (let n = 0; n < 40; n++) await put(node, `g${n}`, new Uint8Array(randomBytes(200_000)));
+  }
+  await (await start()).close();
+  const used = Number(execFileSync("df", ["--output=used", "-k", path]).toString().split("\n")[1]);
+  execFileSync("mount", ["-o", `remount,size=${used + 700}k`, path]);
+  await using node = await start();
+  expect(node.conditions()).toMatchObject([{ kind: "low-space", blocksReadiness: false }]);
+  expect(await put(node, "small", new Uint8Array(randomBytes(1000)))).toBe("stored");
+});
 
 test("a new node occupies no space for its reserve", async () => {
   const path = await temporaryDirectory();

@@ -79,7 +79,7 @@ describe("closing a node", () => {
     const deleted = node.delete("views");
     const outcome = deleted.catch((error: unknown) => error);
     await expect(node.close()).rejects.toThrow("no");
-    expect(await outcome).toMatchObject({ code: "CLOSED" });
+    expect(await outcome).toMatchObject({ code: "STORAGE_FAILED" });
     expect(backend.status).toBe("closed");
   });
 

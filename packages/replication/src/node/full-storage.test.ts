@@ -4,7 +4,7 @@ import { lwwMap } from "@coppice/crdt";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { type BaseNode, createClient, createMemoryNetwork, createNode } from "../index.ts";
+import { type BaseNode, type ReplicaOf, createClient, createMemoryNetwork, createNode } from "../index.ts";
 
 const map = lwwMap<Uint8Array>();
 const QUOTA = 500_000;
@@ -85,7 +85,7 @@ describe.each(["member", "client", "offline client"])("a %s whose storage is ful
     fc.record({ syncs: fc.constant(true) }),
   );
 
-  test("keeps what it has acknowledged, and stores the writes of one tick together", async () => {
+  test("keeps what it has acknowledged, and stores the writes of one tick together", { tags: "deep" }, async () => {
     const property = fc.asyncProperty(fc.array(step, { minLength: 8, maxLength: 20 }), async (steps) => {
       const { node, disk } = await start(role);
       const groups = new Map(
@@ -99,19 +99,22 @@ describe.each(["member", "client", "offline client"])("a %s whose storage is ful
         else {
           const [key, names] = [`k${index}`, one.writes.filter((each) => !deleted.has(each))];
           const write = (each: string): Promise<string> =>
-            codeOf(() => groups.get(each)!.mutate((it) => it.set(key, noise(one.bytes))));
+            codeOf(() => (groups.get(each) as ReplicaOf<typeof map>).mutate((it) => it.set(key, noise(one.bytes))));
           writes.push({ key, names, outcome: Promise.all(names.map(write)) });
           await (one.waits ? writes.at(-1)?.outcome : Promise.resolve());
         }
       }
       await Promise.all(writes.map(({ outcome }) => outcome));
       const found = await keysAfterCrash(disk, NAMES);
-      for (const [each, outcome] of deleted) if (outcome === "done") expect(found.get(each), each).toEqual([]);
+      const violations = [...deleted]
+        .filter(([each, outcome]) => outcome === "done" && found.get(each)?.length)
+        .map(([each]) => `${each} is back`);
       for (const { key, names, outcome } of writes) {
         const isStored = names.filter((each) => !deleted.has(each)).map((each) => found.get(each)?.includes(key));
-        expect(new Set(isStored).size, key).toBeLessThan(2);
-        if ((await outcome).includes("done")) expect(isStored, key).not.toContain(false);
+        if (new Set(isStored).size > 1) violations.push(`${key} is divided`);
+        if ((await outcome).includes("done") && isStored.includes(false)) violations.push(`${key} is lost`);
       }
+      expect(violations).toEqual([]);
       for (const each of NAMES) await codeOf(() => node.delete(["g", each]));
       await node.close();
     });

@@ -108,8 +108,8 @@ describe("without a network", () => {
         return Object.assign(backend, { capabilities: { ...backend.capabilities, sync: false } });
       };
       const files = lwwMap<Uint8Array>();
-      const tabs = [await tab({ storage: storage() }), await tab({ storage: storage() })];
-      const page = tabs[role === "leader" ? 0 : 1]!;
+      const [leader, follower] = [await tab({ storage: storage() }), await tab({ storage: storage() })];
+      const page = role === "leader" ? leader : follower;
       const [photo, row] = [await page.open("photo", files), await page.open("row", map)];
       const written = photo.mutate((it) => it.set("a", new Uint8Array(randomBytes(400_000))));
       await expect(Promise.resolve(written)).rejects.toMatchObject({ code: "APPLIED_NOT_DURABLE" });
