@@ -187,6 +187,17 @@ describe("replace with a file that has no rows", () => {
     expect(await replace(name, text, options)).toEqual([expect.objectContaining({ bad: 0 }), []]);
   });
 
+  it.each([
+    "<html>\r\n<head><title>502 Bad Gateway</title></head>\r\n<body>\r\n</body>\r\n</html>\r\n",
+    "Service unavailable; try later\n",
+    "Rate limit of 1,000 requests exceeded\n",
+  ])("keeps the table if row finds nothing in %j", async (text) => {
+    const [, rows] = await replace("a.csv", text, {
+      row: (line) => (line["SKU"] ? { id: line["SKU"], v: 1 } : undefined),
+    });
+    expect(rows).not.toEqual([]);
+  });
+
   it.each<[string, Options?]>([["No;Item;Error rate\n"], ["ID"], ["Article\n", { columns: ["Article"], fromLine: 2 }]])(
     "does not call row for a header alone: %j",
     async (text, options) => {

@@ -30,7 +30,7 @@ import { type FileFormat, checkCsvOptions, checkLayout, formatOf } from "./forma
 import { type HashedFile, openHashed } from "./hashed-file.ts";
 import { checkDecoded } from "./json-row.ts";
 import { mayReportFailure } from "./json-wrapper.ts";
-import { seemsMessage } from "./lone-header.ts";
+import { beginsError, seemsMessage } from "./lone-header.ts";
 import { mergedCells, suitsField } from "./merged-cells.ts";
 import { invalidFile } from "./opened-file.ts";
 import { readCsv } from "./read-csv.ts";
@@ -213,6 +213,8 @@ interface DoubtedLine {
   readonly reason: string;
   /** Otherwise the option `row` has skipped it. */
   readonly isHeader?: true;
+  /** Whether the doubt lasts if further lines follow. */
+  readonly lasts?: boolean;
 }
 
 /** One file on its way into a table. */
@@ -374,6 +376,7 @@ class Import {
 
   /** Refuses a doubted line if rows would be deleted: nothing tells a footer from a cut before those rows. */
   #checkSkipped(): void {
+    if (this.#doubted?.isHeader === true && this.#keys.size + this.#bad > 0) return;
     if (this.#doubted === undefined || !this.#lacksRows()) return;
     if (this.#doubted.isHeader !== true) this.#skipped--;
     this.#refuse(this.#doubted.at, this.#doubted.reason);
@@ -425,7 +428,7 @@ class Import {
       // Only if this is the whole file, so that no later line can contradict it.
       if (isCsv && isFirst && found.length < ROWS_PER_TURN && !stops(found.at(-1)))
         this.#style.presumedMarks &&= /[.,]/;
-      if (found.length > 0 && this.#doubted?.isHeader === true) this.#doubted = undefined;
+      if (found.length > 0 && this.#doubted?.lasts === false) this.#doubted = undefined;
       this.#hasOneObject = !isCsv && isFirst && found.length === 1 && found[0]?.item === undefined;
       isFirst = false;
       this.#readers.begin(found);
@@ -485,13 +488,13 @@ class Import {
     }
   }
 
-  /** With the option `row`, any line passes for a header. The doubt ends with the first line after it. */
+  /** With the option `row`, any line passes for a header. The doubt ends with the first row. */
   #doubtHeader({ line, cells }: Cells, delimiter: string, source: string): void {
     const { keyFields, fieldNames } = this.#definition;
     if (!seemsMessage(cells, delimiter, [...keyFields, ...this.#fields, ...fieldNames], source)) return;
     const remedy = `if it is one, set the options columns and fromLine: ${line + 1}`;
     const reason = `seems to be a message rather than a header, and no row follows, which would empty the table; ${remedy}`;
-    this.#doubted = { at: { line }, reason, isHeader: true };
+    this.#doubted = { at: { line }, reason, isHeader: true, lasts: beginsError(cells) };
   }
 
   /** Whether an object that looks like a wrapper yields a row. Its errors then stand, and so does skipping it. */

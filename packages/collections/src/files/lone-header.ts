@@ -4,6 +4,11 @@ import { plainName } from "./emptied-fields.ts";
 /** Markup, JSON, a status of HTTP, or the word itself. */
 const ERROR_START = /^(?:[<{[]|[45]\d\d\b|error\s*(?::|$))/i;
 
+/** Whether a line may be the first of a longer error response. */
+export function beginsError(cells: readonly string[]): boolean {
+  return ERROR_START.test(cells[0] ?? "");
+}
+
 /**
  * Whether a line has the form of a message, and none of its cells is known as a column.
  *
@@ -15,7 +20,8 @@ export function seemsMessage(
   fields: readonly string[],
   source: string,
 ): boolean {
-  if (cells.length > 1 && delimiter !== ", " && !ERROR_START.test(cells[0] ?? "")) return false;
+  const isSentence = delimiter.endsWith(" ") || cells.some((cell) => /^ |\S \S+ \S/.test(cell));
+  if (cells.length > 1 && !isSentence && !beginsError(cells)) return false;
   const known = new Set(fields.map(plainName));
   return !cells.some((cell) => cell !== "" && (known.has(plainName(cell)) || mentions(source, cell)));
 }
