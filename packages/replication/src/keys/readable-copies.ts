@@ -31,7 +31,7 @@ export class ReadableCopies {
     let checked = new Map<string, number | undefined>();
     subscriptions.ticks.add(() => {
       const former = checked;
-      checked = new Map(setAside.conflicts(core.groups).map((key) => [key, this.#settledEpoch(key)]));
+      checked = new Map(setAside.endedCopies(core.groups).map((key) => [key, this.#settledEpoch(key)]));
       for (const [key, epoch] of checked) if (epoch !== former.get(key)) this.#dropDeleted(key).catch(() => {});
     });
   }

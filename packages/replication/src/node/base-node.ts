@@ -139,7 +139,9 @@ export class BaseNode implements AsyncDisposable {
   async superseded(): Promise<readonly SupersededGroup[]> {
     this.#driver.checkOpen();
     const states = await listSuperseded(await this.#driver.committed());
-    return states.map((state) => (awaitsKey(this.#driver.core.groups, state) ? { ...state, awaitsKey: true } : state));
+    return states.map((state) =>
+      awaitsKey(this.#driver.core.groups, state, () => states) ? { ...state, awaitsKey: true } : state,
+    );
   }
 
   /**

@@ -1,7 +1,7 @@
 // Keeps the list of a node's superseded states in memory, for the save state.
 import { type BaseGroupStorage, type SupersededState, encodeGroupId } from "@coppice/storage";
 import type { Groups } from "../core/directory/group-directory.ts";
-import { awaitsKey } from "../replica/copy-serials.ts";
+import { awaitsKey, isCopy } from "../replica/copy-serials.ts";
 
 type StateName = Pick<SupersededState, "id" | "epoch" | "serial">;
 
@@ -22,7 +22,13 @@ export class SetAside {
 
   /** The same without the states that only await a key. */
   conflicts(groups: Groups): string[] {
-    return [...this.#states.values()].flatMap((state) => (awaitsKey(groups, state) ? [] : state.key));
+    const states = [...this.#states.values()];
+    return states.flatMap((state) => (awaitsKey(groups, state, () => states) ? [] : state.key));
+  }
+
+  /** The keys of the groups with a readable copy of an epoch that has ended. */
+  endedCopies(groups: Groups): string[] {
+    return [...this.#states.values()].flatMap((state) => (isCopy(state) && !awaitsKey(groups, state) ? state.key : []));
   }
 
   /** Adds the stored states; idempotent. */

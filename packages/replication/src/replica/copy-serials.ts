@@ -13,7 +13,16 @@ export function isCopy({ serial = 0 }: Pick<StateName, "serial">): boolean {
   return Math.floor(serial / FIRST_SERIAL) === 1;
 }
 
-/** Whether the device shows a state until it gets a key. A copy of an earlier epoch belongs to what a deletion has spared. */
-export function awaitsKey(groups: Groups, state: StateName): boolean {
-  return isCopy(state) && groups.view(encodeGroupId(state.id))?.epoch === state.epoch;
+/**
+ * Whether the device shows a state until it gets a key. A copy of an earlier epoch belongs to what a deletion has spared, which is among
+ * `others`. If nothing was, the copy goes once the deletion is final, and is no conflict meanwhile.
+ */
+export function awaitsKey(groups: Groups, state: StateName, others?: () => Iterable<StateName>): boolean {
+  if (!isCopy(state)) return false;
+  const key = encodeGroupId(state.id);
+  const present = groups.view(key)?.epoch;
+  if (present !== state.epoch + 1 || others === undefined) return present === state.epoch;
+  return ![...others()].some(
+    (other) => !isCopy(other) && other.epoch === state.epoch && encodeGroupId(other.id) === key,
+  );
 }
