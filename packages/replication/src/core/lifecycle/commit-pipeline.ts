@@ -667,6 +667,7 @@ export class CommitPipeline {
   #failed(commit: Commit, failure: unknown): void {
     // Commits are retried: the same failure is notified once.
     const isNew = String(failure) !== String(this.failure);
+    const followsOther = this.failure !== undefined && this.#full === undefined;
     if (this.failure === undefined) for (const group of this.#dirty) this.#unstored?.failed.add(group);
     this.failure = failure;
     this.#failingSince = Math.min(this.#failingSince, commit.ticket);
@@ -674,7 +675,7 @@ export class CommitPipeline {
     const isFull = failure instanceof StorageError && failure.code === "FULL" && this.refusalOf === undefined;
     const meanwhile = (): string[] => [...this.#dirty, ...this.#next.deletions].map(({ id }) => encodeGroupId(id));
     this.#full = isFull ? (this.#full ?? new FullStorage(meanwhile())) : undefined;
-    this.#full?.failed(commit);
+    this.#full?.failed(commit, followsOther);
     if (isNew) {
       const message = `a commit failed; local writes are refused until one succeeds: ${String(failure)}`;
       this.#environment.notice("STORAGE_FAILED", message);

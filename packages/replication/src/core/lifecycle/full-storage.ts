@@ -57,11 +57,12 @@ export class FullStorage {
     return asked;
   }
 
-  failed({ parts }: Commit): void {
+  /** @param followsOther whether it has repeated a commit that failed for another reason, whose events it only has in snapshots */
+  failed({ parts }: Commit, followsOther: boolean): void {
     let [freshBytes, stateBytes] = [0, 0];
     this.hadOwnEvents = false;
     for (const { group, engine, fresh, snapshot, repeated } of parts.values()) {
-      const isOwn = group.engine === engine && fresh.some(({ source }) => source === undefined);
+      const isOwn = group.engine === engine && (followsOther || fresh.some(({ source }) => source === undefined));
       if (isOwn) this.#refused.add(group);
       this.hadOwnEvents ||= isOwn;
       for (const { run } of fresh) freshBytes += run.bytes.length;
