@@ -100,7 +100,9 @@ class ClientRole extends LocalRole {
 
   /** The next start would take a tombstone for an unsent deletion, so the confirmed ones go although they are open. */
   override checkpoint(): Promise<void> {
-    this.#link.writes.epochs.dropTombstones(() => false);
+    const { writes, provisional } = this.#link;
+    // Other tabs learn from these notes which of their writes were set aside.
+    writes.epochs.dropTombstones((group) => [...provisional.notes.in(group).values()].some(({ listed }) => listed));
     return super.checkpoint();
   }
 
