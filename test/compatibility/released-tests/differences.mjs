@@ -1,8 +1,37 @@
 /**
  * The tests of each release that are expected to fail against the checkout, as `{ file, test, reason }`. A run prints a failure as
  * `file > test`. The reason says why no program breaks, such as a corrected result, a reworded message or an internal member.
- * `mayPass` marks a test whose outcome depends on the speed of the machine.
+ * `mayPass` marks a test whose outcome depends on the speed of the machine, or on the right to mount.
  */
 export const DIFFERENCES = {
-  "0.5.0": [],
+  "0.5.0": [
+    {
+      file: "packages/storage/src/backends/full-disk.test.ts",
+      test: "a full disk: level > an open backend fails with FULL, reads on, and writes on once there is space; a crash loses nothing",
+      reason: "The message names the space that the logs need, instead of a fixed amount.",
+      mayPass: true,
+    },
+    {
+      file: "packages/storage/src/backends/full-disk.test.ts",
+      test: "LevelDB whose log is larger than its buffer says how much space it needs to open",
+      reason: "The message names a smaller amount, which suffices.",
+      mayPass: true,
+    },
+    {
+      file: "packages/collections/src/files/file-layouts.test.ts",
+      test: String.raw`an array within an object > is read: {"note": "\"[{", "links": [{}], "data": [{"id":"a","v":1.5},{"id":"b","v":2.5}], "next": {"data": [1]}}`,
+      reason: "The release guessed which of several arrays has the rows. The error names the option arrayAt.",
+    },
+    {
+      file: "packages/collections/src/files/file-layouts.test.ts",
+      test: 'an array within an object > does not empty a table if row skips its object: {"data": null, "errors": [{"id":"a","v":1.5},{"id":"b","v":2.5}]}',
+      reason: "The file is still refused, with another message.",
+    },
+    {
+      file: "packages/replication/src/node/closing.test.ts",
+      test: "closing a node > ends a deletion that the storage does not take, and closes the storage",
+      reason:
+        "The deletion rejects with STORAGE_FAILED once its commit fails, as documented, and does not wait until the node closes.",
+    },
+  ],
 };
