@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Node, createNode, lwwRegister } from "coppice";
 import { levelStorage } from "coppice/level";
 import { lmdbStorage } from "coppice/lmdb";
@@ -84,10 +85,9 @@ test.for(cases)(
     await expect.poll(() => node.sync().then(() => "synced", String), HANG).toBe("synced");
     await expect.poll(() => put(node, "afterwards", large), HANG).toBe("stored");
     stored.set("afterwards", large);
-    await expect.poll(() => node.conditions(), HANG).toEqual([]);
+    await expect.poll(() => node.conditions().filter(({ blocksReadiness }) => blocksReadiness), HANG).toEqual([]);
 
-    // LMDB may lack the room for snapshots of all groups at once.
-    node = await node.close().then(start, engine === "lmdb" ? start : undefined);
+    node = await node.close().then(start);
     for (const [id, bytes] of stored) {
       using group = await node.open(id, register);
       expect([id, Buffer.compare(group.value() ?? new Uint8Array(), bytes)]).toEqual([id, 0]);
@@ -116,4 +116,19 @@ test("a new node occupies no space for its reserve", async () => {
   await put(node, "small", new Uint8Array(10));
   const sizes = readdirSync(path, { recursive: true, encoding: "utf8" }).map((name) => statSync(join(path, name)).size);
   expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(100_000);
+});
+
+test("snapshots by time do not fill a low disk", async ({ skip }) => {
+  const path = (await mount(8)) ?? skip("mounting a file system is not permitted");
+  const start = (snapshotIntervalMs: number): Promise<Node> =>
+    createNode({ types: [register], storage: levelStorage(join(path, "data")), snapshotIntervalMs });
+  {
+    await using node = await start(3_600_000);
+    for (let n = 0; n < 175; n++) await put(node, `g${n}`, new Uint8Array(randomBytes(20_000)));
+  }
+  await using node = await start(100);
+  for (let n = 0; n < 175; n++) await node.open(`g${n}`, register);
+  await sleep(1000);
+  await node.sync();
+  expect(node.conditions().map(({ kind }) => kind)).toEqual(["low-space"]);
 });

@@ -137,7 +137,7 @@ export interface Space {
   /** Rejects with `FULL` if so many more bytes would leave too little for deletions and restarts. */
   admit(bytes: number): Promise<void> | undefined;
   /** The node is closing. What it has not stored yet would be lost, so that may use a part of the reserve. */
-  close(): void;
+  close(): Promise<void>;
 }
 
 /**

@@ -110,6 +110,8 @@ export interface CoreOptions {
   readonly smallStateBytes?: number | undefined;
   /** How long a loaded group may go unused before it is unloaded. */
   readonly idleGraceMs: number;
+  /** See `HousekeepingOptions.isDiskLow`. */
+  isDiskLow?(): boolean;
   /** See `IdleLimits`. */
   readonly servedBytesMax?: number | undefined;
 }

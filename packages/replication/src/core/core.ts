@@ -171,6 +171,7 @@ export class Core {
       awaited: () => {
         if (this.#isResting) this.#wake();
       },
+      isDiskLow: () => options.isDiskLow?.() === true,
       syncTicket: () => this.role.syncTicket ?? 0,
       commit: (commit, sync) => {
         const write = (failure?: Error): void =>

@@ -157,6 +157,7 @@ export class Driver {
       groupSyncIntervalMs:
         options.groupPolicies.size === 0 ? undefined : (domain, key) => policyOf(options, domain, key).syncIntervalMs,
       idleGraceMs: options.idleGraceMs,
+      isDiskLow: () => storage.spaces?.().some(({ shortage }) => shortage !== undefined) === true,
       servedBytesMax: options.servedBytesMax,
     };
   }

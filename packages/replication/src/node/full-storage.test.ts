@@ -121,3 +121,20 @@ describe.each(["member", "client", "offline client"])("a %s whose storage is ful
     await fc.assert(property, { seed: Number(process.env["SEED"] ?? 1), numRuns: Number(process.env["RUNS"] ?? 8) });
   });
 });
+
+test("a full member stores the deletions of a peer, and so recovers", async () => {
+  const [network, disk] = [createMemoryNetwork(), new SimulatedDisk()];
+  disk.faults.bytesMax = QUOTA;
+  const fast = { ...options, heartbeatMs: 20 };
+  await using full = await createNode({ ...fast, storage: disk.backend(), transport: network.transport("full") });
+  await using sound = await createNode({ ...fast, transport: network.transport("sound") });
+  await sound.connect("memory:/full");
+  const put = async (name: string, bytes: number): Promise<unknown> =>
+    (await sound.open(name, map)).mutate((it) => it.set("a", noise(bytes)));
+  await put("old", 200_000);
+  await expect.poll(() => full.group("old")?.snapshotBytes).toBeGreaterThan(0);
+  await put("new", 150_000);
+  await expect.poll(() => codeOf(() => full.sync())).toBe("STORAGE_FAILED");
+  await sound.delete("old");
+  await expect.poll(() => codeOf(() => full.sync())).toBe("done");
+});

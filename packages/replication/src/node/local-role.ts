@@ -206,12 +206,8 @@ export class LocalRole implements Role {
 
   async checkpoint(): Promise<void> {
     const { driver } = this;
-    const { core } = driver;
-    const spaces = driver.storage.spaces?.() ?? [];
-    for (const space of spaces) space.close();
-    // For a group with a journal it only makes the next start faster, which is not worth the last space of a disk.
-    const isLow = spaces.some(({ shortage }) => shortage !== undefined);
-    for (const group of core.active) if (!isLow || core.durabilityOf(group) === "snapshot") core.checkpoint(group);
+    for (const space of driver.storage.spaces?.() ?? []) await space.close();
+    for (const group of driver.core.active) driver.core.checkpoint(group);
     await driver.settled();
   }
 

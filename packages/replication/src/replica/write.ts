@@ -1,3 +1,4 @@
+import { remedyFor } from "../core/lifecycle/full-storage.ts";
 import { abortable } from "@coppice/storage/basics";
 import type { AckHandle } from "../core/sync/acknowledgements.ts";
 import type { CommitPipeline } from "../core/lifecycle/commit-pipeline.ts";
@@ -95,7 +96,7 @@ export class CommitAcknowledgement implements Acknowledgement {
   wait(): Promise<void> {
     const committed = new Promise<void>((resolve, reject) => {
       const failed = (cause: unknown): void => {
-        const message = "the write is applied and is sent to any peers, but this node could not store it";
+        const message = `the write is applied and is sent to any peers, but this node could not store it${remedyFor(cause)}`;
         reject(new ReplicationError("APPLIED_NOT_DURABLE", message, { cause }));
       };
       this.#pipeline.whenCommitted(this.#ticket, resolve, failed, this.#key);

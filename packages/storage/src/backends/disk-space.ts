@@ -33,7 +33,7 @@ export class DiskSpace implements Space {
   shortage: string | undefined;
   readonly #environment: SpaceEnvironment;
   #freeBytes = Infinity;
-  #reserveBytes = 0;
+  #usedBytes = 0;
   #isKept = false;
   #isMarked = false;
   #isClosing = false;
@@ -43,6 +43,14 @@ export class DiskSpace implements Space {
 
   constructor(environment: SpaceEnvironment) {
     this.#environment = environment;
+  }
+
+  #reserveOf(used: number, free: number): number {
+    return Math.min(RESERVE_BYTES_MAX, used, this.#environment.reserveFor(used + free));
+  }
+
+  get #reserveBytes(): number {
+    return this.#reserveOf(this.#usedBytes, this.#freeBytes);
   }
 
   get isFull(): boolean {
@@ -59,13 +67,12 @@ export class DiskSpace implements Space {
   async #measure(): Promise<void> {
     const environment = this.#environment;
     const [disk, used] = await Promise.all([freeBytesOf(environment.location), environment.usedBytes()]);
-    const isLow = (free: number): boolean => free < 1.5 * reserveOf(free) + used / 10;
-    const reserveOf = (free: number): number => Math.min(RESERVE_BYTES_MAX, used, environment.reserveFor(used + free));
+    const isLow = (free: number): boolean => free < 1.5 * this.#reserveOf(used, free) + used / 10;
     // In this order, a file that is removed meanwhile is not missed by both.
     const spare = isLow(disk) ? await environment.spareBytes?.() : undefined;
     const free = spare === undefined ? disk : spare + (await freeBytesOf(environment.location));
     const mark = join(environment.location, MARK);
-    [this.#freeBytes, this.#reserveBytes] = [free, reserveOf(free)];
+    [this.#freeBytes, this.#usedBytes] = [free, used];
     this.#isKept ||= free >= this.#reserveBytes || existsSync(mark);
     this.shortage = isLow(free) ? this.#describe() : undefined;
     environment.measured?.(free);
@@ -88,17 +95,20 @@ export class DiskSpace implements Space {
   }
 
   #check(bytes: number): void {
-    const kept = this.#reserveBytes * (this.#isClosing || bytes < SMALL_BYTES ? SMALL_PART : 1);
+    const kept =
+      this.#reserveOf(this.#usedBytes + bytes, this.#freeBytes - bytes) *
+      (this.#isClosing || bytes < SMALL_BYTES ? SMALL_PART : 1);
     this.#allowedBytes -= bytes;
     if (!this.#isKept || this.#freeBytes - bytes >= kept) return;
-    const state = `${mebibytes(this.#freeBytes)} are free, of which ${mebibytes(kept)} are kept for deletions and restarts`;
+    const state = `${mebibytes(this.#freeBytes)} are free, of which ${mebibytes(kept)} are kept for deletions and restarts; the commit has ${mebibytes(bytes)}`;
     const advice = "delete groups or free space; writes then resume, and nothing acknowledged is lost";
     const message = `${this.#environment.name}: the disk is full: ${advice}`;
     throw new StorageError("FULL", message, { cause: new Error(`the disk is full: ${state}`) });
   }
 
-  close(): void {
+  async close(): Promise<void> {
     this.#isClosing = true;
+    await this.look();
   }
 }
 

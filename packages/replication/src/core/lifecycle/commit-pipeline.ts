@@ -1,5 +1,5 @@
 // Collects what groups have to store into commits, and lets it leave the node afterwards.
-import { type GroupCommit, type GroupMeta, type GroupNote, StorageError, encodeGroupId } from "@coppice/storage";
+import { type GroupCommit, type GroupMeta, type GroupNote, encodeGroupId } from "@coppice/storage";
 import { ReplicationError, closed } from "../../error.ts";
 import type { NoticeSubject } from "../notice.ts";
 import type { Group } from "../directory/group.ts";
@@ -14,7 +14,7 @@ import {
   type Part,
   emptyPart,
 } from "./commit-contents.ts";
-import { FullStorage, shrinkNotes, takeChangesOf } from "./full-storage.ts";
+import { FullStorage, isFullError, remedyFor, shrinkNotes, takeChangesOf } from "./full-storage.ts";
 import { SnapshotRoom } from "./snapshot-room.ts";
 import type { UnstoredGroups } from "./unstored-groups.ts";
 
@@ -42,6 +42,8 @@ export interface PipelineEnvironment extends ContentsEnvironment {
   publishesAtOnce(group: Group): boolean;
   /** Whether a group, or that run of it, waits for a synced commit that succeeds; see `CoreRole.storesFirst`. `isAny`: in any group. */
   storesFirst(group: Group, fresh?: FreshRun, isAny?: boolean): boolean;
+  /** See `HousekeepingOptions.isDiskLow`. */
+  isDiskLow(): boolean;
   /** See `CoreRole.syncTicket`. */
   syncTicket(): number;
   /** Somebody has begun to wait for a commit. */
@@ -111,6 +113,8 @@ export class CommitPipeline {
   readonly #due = new Set<Group>();
   /** Those of them for which the end of a short journal is enough. */
   readonly #checkpoints = new Set<Group>();
+  /** Those whose snapshot would only make the next start faster. */
+  readonly #optional = new Set<Group>();
   /** Groups whose last commit failed, until it is known where their journal ends; whether that was asked. */
   readonly #unlocated = new Map<Group, { readonly part: Part; isAsked: boolean }>();
   /** Parts of failed or unsynced commits, with the events that wait for a later one. */
@@ -145,7 +149,7 @@ export class CommitPipeline {
   /** Throws `STORAGE_FAILED` after a failed commit, until one succeeds. */
   check(): void {
     if (this.failure === undefined) return;
-    const message = "the storage refuses writes; local writes fail until it accepts them again";
+    const message = `the storage refuses writes; local writes fail until it accepts them again${remedyFor(this.failure)}`;
     throw new ReplicationError("STORAGE_FAILED", message, { cause: this.failure });
   }
 
@@ -325,14 +329,16 @@ export class CommitPipeline {
   }
 
   /** A snapshot of the group goes into one of the next commits. */
-  snapshotDue(group: Group): void {
+  snapshotDue(group: Group, isOptional = false): void {
+    if (!isOptional) this.#optional.delete(group);
+    else if (!this.#due.has(group)) this.#optional.add(group);
     this.#due.add(group);
     this.#checkpoints.delete(group);
   }
 
   /** The same, or the end of its journal if that is short. */
   checkpointDue(group: Group): void {
-    if (!this.#due.has(group)) this.#checkpoints.add(group);
+    if (!this.#due.has(group)) for (const set of [this.#checkpoints, this.#optional]) set.add(group);
     this.#due.add(group);
   }
 
@@ -384,6 +390,7 @@ export class CommitPipeline {
   delete(meta: GroupMeta, afterwards: () => void): void {
     this.#next.deletions.push(meta);
     this.#deleting.set(encodeGroupId(meta.id), meta);
+    this.#full?.ask(encodeGroupId(meta.id));
     this.#next.afterwards.push(afterwards);
     this.#wantsSync = true;
   }
@@ -544,6 +551,8 @@ export class CommitPipeline {
 
   /** The parts of the next commit: all changed groups, and as many due snapshots as it has room for. */
   #takeParts(): Map<Group, Part> {
+    if (this.#optional.size > 0 && this.#environment.isDiskLow())
+      for (const group of this.#optional) if (this.#keepsJournal(group)) this.#notDue(group);
     const parts = new Map<Group, Part>();
     const dirty = this.#dirty;
     this.#dirty = new Set();
@@ -672,7 +681,7 @@ export class CommitPipeline {
     this.failure = failure;
     this.#failingSince = Math.min(this.#failingSince, commit.ticket);
     // A fleet's commits belong together until its journal has judged them.
-    const isFull = failure instanceof StorageError && failure.code === "FULL" && this.refusalOf === undefined;
+    const isFull = isFullError(failure) && this.refusalOf === undefined;
     const meanwhile = (): string[] => [...this.#dirty, ...this.#next.deletions].map(({ id }) => encodeGroupId(id));
     this.#full = isFull ? (this.#full ?? new FullStorage(meanwhile())) : undefined;
     this.#full?.failed(commit, followsOther);
@@ -713,6 +722,7 @@ export class CommitPipeline {
   #notDue(group: Group): void {
     this.#due.delete(group);
     if (this.#checkpoints.size > 0) this.#checkpoints.delete(group);
+    if (this.#optional.size > 0) this.#optional.delete(group);
     for (const { due } of this.#barriers) due.delete(group);
   }
 

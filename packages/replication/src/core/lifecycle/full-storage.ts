@@ -1,5 +1,5 @@
 // Decides what may pass the groups that do not fit into a full storage: deletions, and smaller writes of other groups.
-import { type GroupId, type GroupNote, encodeGroupId } from "@coppice/storage";
+import { type GroupId, type GroupNote, StorageError, encodeGroupId } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
 import { CatalogueChanges, type Commit } from "./commit-contents.ts";
 
@@ -58,7 +58,7 @@ export class FullStorage {
   }
 
   /** @param followsOther whether it has repeated a commit that failed for another reason, whose events it only has in snapshots */
-  failed({ parts }: Commit, followsOther: boolean): void {
+  failed({ parts, changes, only }: Commit, followsOther: boolean): void {
     let [freshBytes, stateBytes] = [0, 0];
     this.hadOwnEvents = false;
     for (const { group, engine, fresh, snapshot, repeated } of parts.values()) {
@@ -69,11 +69,23 @@ export class FullStorage {
       for (const { bytes } of repeated) stateBytes += bytes.length;
       stateBytes += snapshot?.body.length ?? 0;
     }
+    // A peer's deletions have no caller who would repeat them.
+    if (only === undefined && this.#refused.size === 0 && parts.size > 0)
+      for (const { id } of changes.deletions) this.ask(encodeGroupId(id));
     const isFirst = this.#unstoredBytes === undefined;
     // A tab's snapshots have no bodies, so the size of a retry says nothing.
     const isSmall = (isFirst || freshBytes > 0) && freshBytes + stateBytes < SMALL_BYTES;
     this.#unstoredBytes = isSmall ? Infinity : isFirst ? 0 : (this.#unstoredBytes ?? 0) + freshBytes;
   }
+}
+
+export function isFullError(failure: unknown): boolean {
+  return failure instanceof StorageError && failure.code === "FULL";
+}
+
+/** The end of a message. Callers over HTTP get no cause, because that names files. */
+export function remedyFor(failure: unknown): string {
+  return isFullError(failure) ? ": the disk is full, so delete groups or free space" : "";
 }
 
 /** Moves the changes of some groups out of `changes`. The callbacks stay, because they may rely on all of it. */

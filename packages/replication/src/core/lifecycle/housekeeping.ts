@@ -26,6 +26,8 @@ export interface HousekeepingOptions {
   readonly limits: Limits;
   readonly idleGraceMs: number;
   readonly servedBytesMax?: number | undefined;
+  /** On a low disk, a group with a journal gets a snapshot only if that is long, or on request: a snapshot is a second copy. */
+  isDiskLow?(): boolean;
   /** Of a group; undefined for no snapshots by time. */
   snapshotIntervalMs(domain: string, key: string): number | undefined;
   readonly groupSyncIntervalMs?: ((domain: string, key: string) => number | undefined) | undefined;
@@ -102,7 +104,7 @@ export class Housekeeping {
     const hasTail =
       group.journalBytes > 0 && engine?.hasUnknownType === false && engine.version !== group.checkpointVersion;
     // Without a checkpoint the group would have to be loaded again at the next start.
-    if (hasTail && !isUrgent) {
+    if (hasTail && !isUrgent && this.#options.isDiskLow?.() !== true) {
       this.checkpoint(group);
       return false;
     }
@@ -127,7 +129,9 @@ export class Housekeeping {
     if (active.size >= MANY_GROUPS && Math.abs(now - this.#sweptAt) < MANY_SWEEP_MS) return;
     if (!this.#sweeps.takes(now, active.size)) return;
     this.#sweptAt = now;
+    const isLow = this.#options.isDiskLow?.() === true;
     for (const group of active) {
+      if (isLow && this.#environment.keepsJournal(group)) continue;
       const snapshotIntervalMs = this.#options.snapshotIntervalMs(group.domain, group.key);
       if (snapshotIntervalMs === undefined || this.#environment.pipeline.isSnapshotting(group)) continue;
       if (group.journalBytes > 0 && group.engine?.unacknowledged.outweighs(group.journalBytes) === true) continue;
@@ -136,7 +140,7 @@ export class Housekeeping {
       // set back since.
       const isSmall = group.journalBytes > 0 && hasShortJournal(group, now);
       const waits = isSmall && now - (group.appendedAt ?? now) < SMALL_CHANGE_MS;
-      if (sinceMs < 0 || (sinceMs >= snapshotIntervalMs && !waits)) this.requestSnapshot(group);
+      if (sinceMs < 0 || (sinceMs >= snapshotIntervalMs && !waits)) this.requestSnapshot(group, true);
     }
   }
 
@@ -160,9 +164,9 @@ export class Housekeeping {
   }
 
   /** A snapshot of the group, unless nothing changed since the last. */
-  requestSnapshot(group: Group): void {
+  requestSnapshot(group: Group, isOptional = false): void {
     if (group.engine === undefined || group.engine.version === group.snapshotVersion) return;
-    this.#environment.pipeline.snapshotDue(group);
+    this.#environment.pipeline.snapshotDue(group, isOptional);
     this.#environment.wake();
   }
 }

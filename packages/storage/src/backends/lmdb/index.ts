@@ -127,7 +127,7 @@ class LmdbBackend extends StorageBackend {
       await checkDataFile(this.#space.handle, this.name);
       await this.#openEngine(path);
       const { handle } = this.#space;
-      const usedBytes = async (): Promise<number> => bytesInUse(this.#open());
+      const usedBytes = async (): Promise<number> => bytesInUse(this.#open().getStats() as LmdbSize);
       // The file does not shrink. New data goes into its free pages.
       const spareBytes = async (): Promise<number> => (await handle.stat()).size - (await usedBytes());
       this.#disk = new DiskSpace({
@@ -218,7 +218,9 @@ class LmdbBackend extends StorageBackend {
     if (ops.length === 0) return [];
     const database = await this.#usable();
     const size = database.getStats() as LmdbSize;
-    await this.#space?.reserve((size.lastPageNumber + 1 + pagesNeeded(ops, size)) * size.pageSize);
+    const [endBytes, neededBytes] = [(size.lastPageNumber + 1) * size.pageSize, pagesNeeded(ops, size) * size.pageSize];
+    // After deletions, the engine has free pages within its file.
+    await this.#space?.reserve(endBytes + neededBytes, endBytes - bytesInUse(size) >= 2 * neededBytes);
     const commit = database.batch(() => {
       // The transaction's promise stands for all of these.
       for (const op of ops) for (const change of apply(database, op)) change.catch(() => undefined);

@@ -7,6 +7,7 @@ export interface LmdbSize {
   readonly treeDepth: number;
   readonly treeBranchPageCount: number;
   readonly treeLeafPageCount: number;
+  readonly overflowPages?: number;
 }
 
 /** Header of an overflow page, and what a node takes beside its key and value. */

@@ -14,15 +14,14 @@ const FREE_BYTES_MIN = 8 << 20;
 /** Copying more would hold up the stop of a node for too long. */
 const USED_BYTES_MAX = 256 << 20;
 
-export function bytesInUse(database: RootDatabase<Uint8Array, string>): number {
-  const size = database.getStats() as LmdbSize & { readonly overflowPages: number };
-  return (size.treeBranchPageCount + size.treeLeafPageCount + size.overflowPages) * size.pageSize;
+export function bytesInUse(size: LmdbSize): number {
+  return (size.treeBranchPageCount + size.treeLeafPageCount + (size.overflowPages ?? 0)) * size.pageSize;
 }
 
 /** If most of the file in `path` is free, this closes the database and replaces the file. A failure leaves the file as it was. */
 export async function shrinkOnClose(database: RootDatabase<Uint8Array, string>, path: string): Promise<void> {
   const size = database.getStats() as LmdbSize;
-  const used = bytesInUse(database);
+  const used = bytesInUse(size);
   const free = size.lastPageNumber * size.pageSize - used;
   const folder = join(path, "copy");
   // A crash may have left one.
