@@ -600,7 +600,12 @@ export class CommitPipeline {
     }
     part.fresh = fresh;
     this.#unstored?.prepared(part, this.failure !== undefined);
-    if (this.#contents.journal(part, engine, takesSnapshot, isCheckpoint)) this.#due.add(group);
+    if (this.#contents.journal(part, engine, takesSnapshot, isCheckpoint)) {
+      // A journal that was only loaded does not grow.
+      if (fresh.length > 0) this.#optional.delete(group);
+      else if (!this.#due.has(group)) this.#optional.add(group);
+      this.#due.add(group);
+    }
     for (const prepare of this.#deferred.get(group) ?? []) part.afterwards.push(prepare());
     this.#deferred.delete(group);
     return part;

@@ -66,6 +66,8 @@ export function lmdbStorage(location: string, options: LmdbOptions = {}): Storag
   return new LmdbBackend(location, mapBytes);
 }
 
+const DELETION_BYTES = 384 << 10;
+
 type Database = RootDatabase<Uint8Array, string>;
 
 class LmdbBackend extends StorageBackend {
@@ -218,9 +220,12 @@ class LmdbBackend extends StorageBackend {
     if (ops.length === 0) return [];
     const database = await this.#usable();
     const size = database.getStats() as LmdbSize;
-    const [endBytes, neededBytes] = [(size.lastPageNumber + 1) * size.pageSize, pagesNeeded(ops, size) * size.pageSize];
-    // After deletions, the engine has free pages within its file.
-    await this.#space?.reserve(endBytes + neededBytes, endBytes - bytesInUse(size) >= 2 * neededBytes);
+    // Free pages may be too scattered for a large value, so the file can grow although it is half empty. Deletions need room then too.
+    const isLarge = ops.some((op) => "value" in op && op.value.length >= size.pageSize);
+    await this.#space?.reserve(
+      (size.lastPageNumber + 1 + pagesNeeded(ops, size)) * size.pageSize,
+      isLarge ? DELETION_BYTES : 0,
+    );
     const commit = database.batch(() => {
       // The transaction's promise stands for all of these.
       for (const op of ops) for (const change of apply(database, op)) change.catch(() => undefined);

@@ -40,16 +40,17 @@ export class ReservedFile implements AsyncDisposable {
   /**
    * Takes the space below `bytes`. Fails with `ENOSPC` and leaves the file as it was. Nobody else may write meanwhile.
    *
-   * @param isOptional whether the engine will hardly need the space, so that it is not worth the last of a disk
+   * @param leftBytes what must stay free on the disk
    */
-  async reserve(bytes: number, isOptional = false): Promise<void> {
+  async reserve(bytes: number, leftBytes = 0): Promise<void> {
     if (bytes <= this.#bytes) return;
     this.#bytes = Math.max(this.#bytes, (await this.handle.stat()).size);
     if (bytes <= this.#bytes) return;
     // The small files beside the engine need room too.
     const freeBytes = (await freeBytesOf(this.#path).catch(() => Infinity)) - (bytes - this.#bytes);
-    if (isOptional && freeBytes < GROWTH_BYTES_MAX) return;
-    const growthMax = Math.min(GROWTH_BYTES_MAX, Math.max(0, freeBytes / 4));
+    if (leftBytes > 0 && freeBytes < leftBytes)
+      throw Object.assign(new Error("No space left on device"), { code: "ENOSPC" });
+    const growthMax = Math.min(GROWTH_BYTES_MAX, Math.max(0, (freeBytes - leftBytes) / 4));
     const growth = Math.min(Math.max(this.#bytes / GROWTH_PART, GROWTH_BYTES_MIN), growthMax);
     // All that is left may be less than what would be convenient, and still be enough.
     await this.#extend(bytes + Math.ceil(growth)).catch(() => this.#extend(bytes));
