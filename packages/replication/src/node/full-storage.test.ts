@@ -138,3 +138,17 @@ test("a full member stores the deletions of a peer, and so recovers", async () =
   await sound.delete("old");
   await expect.poll(() => codeOf(() => full.sync())).toBe("done");
 });
+
+test("a write behind a failed commit ends although the storage cannot be read either", async () => {
+  const disk = new SimulatedDisk();
+  const node = await createNode({ ...options, storage: disk.backend(), heartbeatMs: 20 });
+  const group = await node.open("a", map);
+  const write = (): Promise<string> => codeOf(() => group.mutate((it) => it.set("a", noise(1))));
+  await write();
+  disk.faults.fail = () => new Error("no");
+  const first = write();
+  await Promise.resolve();
+  expect(await Promise.all([first, write()])).toEqual(["APPLIED_NOT_DURABLE", "APPLIED_NOT_DURABLE"]);
+  delete disk.faults.fail;
+  await node.close();
+});

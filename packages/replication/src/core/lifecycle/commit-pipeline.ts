@@ -498,8 +498,12 @@ export class CommitPipeline {
     const unlocated = this.#unlocated.get(group);
     if (unlocated === undefined) return;
     unlocated.isAsked = false;
-    // The next commit cannot begin, so those who wait for it are told.
-    if (this.#inFlight === undefined && this.#full?.take().size) this.#refuse(++this.#lastTicket);
+    // The next commit cannot begin, so the callers of its writes and deletions are told.
+    const waiters = this.#waiters.get(this.#lastTicket + 1) ?? [];
+    for (const waiter of waiters.splice(0)) {
+      if (waiter.key === undefined) waiters.push(waiter);
+      else waiter.reject(this.failure);
+    }
     this.#passBarriers(() => true);
   }
 
