@@ -122,7 +122,8 @@ test(
         body: operations([{ op: "set", args: [randomBytes(size).toString("hex")] }], { type: "lww", ack: "sync" }),
       });
     expect(await call(daemon, "/v1/ready")).toMatchObject({ status: 200 });
-    await until(async () => (await write(250_000)).status !== 200);
+    // The first writes that do not fit are applied, because a smaller one may follow.
+    await until(async () => JSON.stringify((await write(250_000)).body).includes("STORAGE_FAILED"));
     await until(async () => (await call(daemon, "/v1/ready")).status === 503);
     expect(await call(daemon, "/v1/live")).toMatchObject({ status: 200 });
     expect(await write(1)).toMatchObject({ status: 503, body: { code: "STORAGE_FAILED" } });

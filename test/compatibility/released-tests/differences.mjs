@@ -33,5 +33,11 @@ export const DIFFERENCES = {
       reason:
         "The deletion rejects with STORAGE_FAILED once its commit fails, as documented, and does not wait until the node closes.",
     },
+    {
+      file: "test/daemon/bad-input.test.ts",
+      test: "on a full disk the node lives, is not ready, and refuses writes; with space it goes on",
+      reason: "A small write that replaces the value that did not fit is stored, where the release refused it.",
+      mayPass: true,
+    },
   ],
 };
