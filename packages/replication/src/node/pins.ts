@@ -99,7 +99,7 @@ export class Pins {
       core.pipeline.whenRemoved(group.key, resolve, reject);
     });
     const forgotten = whileOpen(committed, this.#driver.onStop);
-    // After a failure, the removal is part of each further commit, and comes before what is stored of the group anew.
+    // After a failure, the removal is part of each further commit, and precedes any new content of the group.
     const removal = forgotten.catch(() => {});
     this.#forgetting.set(group.key, removal);
     await removal;

@@ -498,7 +498,7 @@ export class CommitPipeline {
     const unlocated = this.#unlocated.get(group);
     if (unlocated === undefined) return;
     unlocated.isAsked = false;
-    // The next commit cannot begin, so the callers of its writes and deletions are told.
+    // The next commit cannot begin, so its writes and deletions are rejected.
     const waiters = this.#waiters.get(this.#lastTicket + 1) ?? [];
     for (const waiter of waiters.splice(0)) {
       if (waiter.key === undefined) waiters.push(waiter);

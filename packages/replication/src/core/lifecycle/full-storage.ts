@@ -38,7 +38,7 @@ export class FullStorage {
     this.#asked.add(key);
   }
 
-  /** The group is gone or starts anew. */
+  /** Call when a group is removed or enters a new epoch. */
   forget(group: Group): void {
     this.#refused.delete(group);
   }
