@@ -139,10 +139,7 @@ export class Scenario {
   #judge(step: string, error: unknown): void {
     this.#lastError = error;
     const code = codeOf(error);
-    const { engine, error: injected, isPermanent } = this.#case;
-    // SQLite gives one code to a damaged page and to one that can never be read.
-    const isUnreadable = engine.startsWith("sqlite") && injected === "EIO" && isPermanent;
-    if (code === "CORRUPT" && !isUnreadable) this.#find("FALSE_REPORT", `${step}: ${String(error)}`);
+    if (code === "CORRUPT") this.#find("FALSE_REPORT", `${step}: ${String(error)}`);
     if (code === undefined || /^(E[A-Z]+$|LOCKED|INVALID_)/.test(code))
       this.#find("WRONG_ERROR", `${step}: ${code} ${String(error)}`);
   }

@@ -61,11 +61,7 @@ export function explainDiskError(
   ) {
     const first = canRepair ? "repair it (`coppice repair`, or `repairEngine`), " : "";
     const advice = `${first}restore the directory from a backup, or move it away and let peers fill a new one`;
-    // SQLite has the same error for a page that the disk does not return.
-    const state = /malformed/.test(text)
-      ? "or its disk fails to read it: check the disk; then"
-      : "and its engine cannot read it:";
-    return new StorageError("CORRUPT", `${name} is damaged, ${state} ${advice}`, { cause });
+    return new StorageError("CORRUPT", `${name} is damaged, and its engine cannot read it: ${advice}`, { cause });
   }
   return undefined;
 }

@@ -1,7 +1,8 @@
 // Opens a database on a worker thread, or on this thread in a program whose bundle lacks the worker's file.
 import { existsSync } from "node:fs";
-import { readingTwice, type SqliteModule } from "./database.ts";
+import type { SqliteModule } from "./database.ts";
 import { SqliteEngine } from "./engine.ts";
+import { ReadErrors } from "./read-errors.ts";
 import { SqliteThread } from "./thread.ts";
 
 export type SqliteConnection = Pick<SqliteThread, "call" | "hasEnded" | "terminate">;
@@ -25,8 +26,9 @@ function findWorker(): URL | undefined {
 }
 
 function connectHere(path: string): SqliteConnection {
+  const readErrors = new ReadErrors(path);
   // Bundlers leave this call alone, unlike an import.
-  const engine = readingTwice(() => new SqliteEngine(process.getBuiltinModule("node:sqlite") as SqliteModule, path));
+  const engine = readErrors.run(() => new SqliteEngine(process.getBuiltinModule("node:sqlite") as SqliteModule, path));
   let hasEnded = false;
   return {
     get hasEnded() {
@@ -35,7 +37,8 @@ function connectHere(path: string): SqliteConnection {
     async call(method, ...args) {
       // A loop of awaited writes must not starve timers and sockets.
       await new Promise((resolve) => setImmediate(resolve));
-      const result: unknown = readingTwice(() => Reflect.apply(engine[method as keyof SqliteEngine], engine, args));
+      const task = engine[method as keyof SqliteEngine] as (...values: unknown[]) => unknown;
+      const result = readErrors.run(() => task.apply(engine, args), engine);
       hasEnded ||= method === "close";
       return result as never;
     },

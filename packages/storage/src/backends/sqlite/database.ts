@@ -57,6 +57,15 @@ export class SqliteDatabase {
     this.#space.close();
   }
 
+  get descriptor(): number {
+    return this.#space.descriptor;
+  }
+
+  /** A statement whose iteration has failed throws that error once more at its next use. */
+  forgetStatements(): void {
+    this.#statements.clear();
+  }
+
   exec(sql: string): void {
     this.#connection.exec(sql);
   }
@@ -138,14 +147,4 @@ export class SqliteDatabase {
 
 export function isFull(error: unknown): boolean {
   return /disk is full|ENOSPC|EDQUOT/.test(String(error));
-}
-
-/** SQLite calls a file malformed if one read has failed. Real damage shows again. */
-export function readingTwice<Result>(task: () => Result): Result {
-  try {
-    return task();
-  } catch (error) {
-    if (!/malformed|not a database/.test(String(error))) throw error;
-    return task();
-  }
 }

@@ -58,6 +58,14 @@ export class SqliteEngine {
     this.#database.close();
   }
 
+  get descriptor(): number {
+    return this.#database.descriptor;
+  }
+
+  forgetStatements(): void {
+    this.#database.forgetStatements();
+  }
+
   lacksCommits(): boolean {
     return this.#commits.areLost();
   }

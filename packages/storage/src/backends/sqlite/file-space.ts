@@ -12,13 +12,13 @@ const AHEAD_BYTES = 128 << 10;
 const DELETION_BYTES = 64 << 10;
 
 export class FileSpace {
-  readonly #file: number;
+  readonly descriptor: number;
   readonly #zeros = new Uint8Array(2 * AHEAD_BYTES);
   #spareBytes = 0;
 
   /** Closing any descriptor of a file drops the locks on it, so this must live exactly while SQLite holds its lock. */
   constructor(path: string) {
-    this.#file = openSync(path, "r+");
+    this.descriptor = openSync(path, "r+");
   }
 
   /** Whether the space that was taken ahead suffices for a commit that adds at most so many bytes. It then counts as used. */
@@ -29,13 +29,13 @@ export class FileSpace {
 
   /** Takes the space for a database that grows from `before` to `after` bytes, and runs `commit`. A failure gives the space back. */
   reserve(before: number, after: number, commit: () => void): void {
-    const { size } = fstatSync(this.#file);
+    const { size } = fstatSync(this.descriptor);
     this.#spareBytes = 0;
     if (after > before) this.#extend(size, after + DELETION_BYTES);
     try {
       commit();
     } catch (error) {
-      if (after > before) ftruncateSync(this.#file, size);
+      if (after > before) ftruncateSync(this.descriptor, size);
       throw error;
     }
     this.#takeAhead(after);
@@ -43,7 +43,7 @@ export class FileSpace {
 
   #takeAhead(bytes: number): void {
     try {
-      const { size } = fstatSync(this.#file);
+      const { size } = fstatSync(this.descriptor);
       if (size < bytes + AHEAD_BYTES) this.#extend(size, bytes + 2 * AHEAD_BYTES);
       this.#spareBytes = AHEAD_BYTES;
     } catch {
@@ -54,15 +54,15 @@ export class FileSpace {
   #extend(from: number, to: number): void {
     try {
       for (let at = from; at < to;)
-        at += writeSync(this.#file, this.#zeros, 0, Math.min(this.#zeros.length, to - at), at);
+        at += writeSync(this.descriptor, this.#zeros, 0, Math.min(this.#zeros.length, to - at), at);
     } catch (error) {
-      ftruncateSync(this.#file, from);
+      ftruncateSync(this.descriptor, from);
       // On Windows, SQLite's lock forbids writing the page at 1 GiB.
       if ((error as NodeJS.ErrnoException).code !== "EBUSY") throw error;
     }
   }
 
   close(): void {
-    closeSync(this.#file);
+    closeSync(this.descriptor);
   }
 }

@@ -1,7 +1,8 @@
 /** The thread of one database: it does one request after the other, and answers each. */
 import { parentPort, workerData } from "node:worker_threads";
-import { readingTwice, type SqliteModule } from "./database.ts";
+import type { SqliteModule } from "./database.ts";
 import { SqliteEngine } from "./engine.ts";
+import { ReadErrors } from "./read-errors.ts";
 import type { Answer, Failure, Request } from "./thread.ts";
 
 /** Larger values go over without being copied. */
@@ -9,17 +10,19 @@ const COPIED_BYTES_MAX = 16 << 10;
 
 // A variable, so that neither the compiler nor a bundler looks for the module where it does not exist.
 const specifier = "node:sqlite";
+const { path: databasePath } = workerData as { path: string };
+const readErrors = new ReadErrors(databasePath);
 let engine: SqliteEngine | undefined;
 
 async function run({ method, args }: Request): Promise<unknown> {
   if (method === "open") {
     const sqlite = (await import(specifier)) as SqliteModule;
-    engine = readingTwice(() => new SqliteEngine(sqlite, (workerData as { path: string }).path));
+    engine = readErrors.run(() => new SqliteEngine(sqlite, databasePath));
     return undefined;
   }
   if (engine === undefined) throw new Error("the database is not open");
   const task = engine[method] as (...values: unknown[]) => unknown;
-  return readingTwice(() => task.apply(engine, args));
+  return readErrors.run(() => task.apply(engine, args), engine);
 }
 
 function failure(error: unknown): Failure {
