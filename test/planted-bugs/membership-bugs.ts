@@ -47,7 +47,7 @@ export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
   ofDevices(
     "any vector confirms all writes",
     "unsent",
-    "core/sync/confirmed-writes",
+    "core/sync/stored-confirmations",
     "ownBeyond(vector) - unconfirmed",
     "ownBeyond(vector)",
   ),

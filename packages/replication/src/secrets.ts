@@ -8,6 +8,7 @@ export const NODE_SECRETS = [
   "former-states",
   "identity",
   "imports",
+  "kept",
   "known-members",
   "levels",
   "lineage",

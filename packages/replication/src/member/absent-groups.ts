@@ -69,8 +69,8 @@ export class AbsentGroups {
   async fetch(id: GroupId, signal: AbortSignal | undefined): Promise<boolean> {
     if (this.isDialling) await this.firstLink(signal);
     const topic = { key: encodeGroupId(id), domain: domainOf(id) };
-    const { epochs } = await whileSelected(this.#driver, topic.key, () => this.#read(topic, signal));
-    return [...epochs.values()].some((epoch) => epoch % 2 === 1);
+    const { points } = await whileSelected(this.#driver, topic.key, () => this.#read(topic, signal));
+    return [...points.values()].some(({ epoch }) => epoch % 2 === 1);
   }
 
   async #read(topic: Topic, signal: AbortSignal | undefined): Promise<ReadHandle> {
@@ -81,7 +81,7 @@ export class AbsentGroups {
     const read = core.readFrom(topic, { replicas: 0, among: undefined, due: [] }, () => wake());
     const isNeeded = (id: string): boolean => {
       const peer = core.peers.get(id);
-      if (read.epochs.has(id) || peer === undefined) return read.epochs.has(id);
+      if (read.points.has(id) || peer === undefined) return read.points.has(id);
       return performance.now() - askedAt < PROBE_MS || this.#membership.survey.awaits(peer);
     };
     const begin = (done: () => void): (() => void) => {

@@ -327,7 +327,7 @@ export class Node extends BaseNode {
 
   /**
    * Resolves to the members that have a group: this node first, then in random order the peers that confirm it within
-   * `timeoutMs` (5 000 by default). Rejects as {@link verify} does.
+   * `timeoutMs` (5 000 by default). A peer that has nothing of it yet is omitted. Rejects as {@link verify} does.
    */
   async holders(id: GroupId, options: WaitOptions = {}): Promise<readonly PeerId[]> {
     this.#driver.checkOpen();

@@ -1,4 +1,4 @@
-import { type GroupId, type BaseGroupStorage, StorageError, formatGroupId } from "@coppice/storage";
+import { type GroupId, type BaseGroupStorage, StorageError, formatGroupId, groupKeyPrefixes } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../bytes.ts";
 import { isPrefix, selectionOf } from "../core/directory/selections.ts";
 import type { Group } from "../core/directory/group.ts";
@@ -8,12 +8,12 @@ import { writeSecret } from "../secrets.ts";
 import { whileOpen } from "../waiting.ts";
 import type { Driver } from "./driver.ts";
 
-/** Under which name the pins lie beside the node's other small files: a list of selections, as JSON. */
-const FILE = "pins";
+/** The small files that list selections, as JSON: those that are replicated, and those whose copies only stay. */
+type ListName = "pins" | "kept";
 
-/** What was pinned in earlier runs. */
-export async function readPins(storage: BaseGroupStorage): Promise<readonly string[]> {
-  const bytes = await storage.readSecret(FILE);
+/** What was pinned or kept in earlier runs. */
+export async function readPins(storage: BaseGroupStorage, name: ListName = "pins"): Promise<readonly string[]> {
+  const bytes = await storage.readSecret(name);
   if (bytes === undefined) return [];
   try {
     const pins: unknown = decodeJson(bytes);
@@ -26,7 +26,7 @@ export async function readPins(storage: BaseGroupStorage): Promise<readonly stri
   }
   throw new StorageError(
     "CORRUPT",
-    `the list of pinned groups cannot be read: remove the file ${FILE}, and pin them again`,
+    `the list of pinned groups cannot be read: remove the file ${name}, and pin them again`,
   );
 }
 
@@ -34,8 +34,10 @@ export async function readPins(storage: BaseGroupStorage): Promise<readonly stri
 export class Pins {
   readonly #driver: Driver;
   readonly #pins: Set<string>;
-  /** The last change of the stored list: they are written one after the other. */
-  #written: Promise<void> = Promise.resolve();
+  /** Read when it is first needed. */
+  #kept: Promise<Set<string>> | undefined;
+  /** The last change of a stored list: they are written one after the other. */
+  readonly #written: Record<ListName, Promise<void>> = { pins: Promise.resolve(), kept: Promise.resolve() };
   /** Groups whose local copies are being removed, by key. */
   readonly #forgetting = new Map<string, Promise<void>>();
 
@@ -48,10 +50,38 @@ export class Pins {
     this.#check("pin");
     const selection = selectionOf(id);
     this.#driver.core.selection.pin(selection);
+    await this.#add("pins", this.#pins, selection);
+  }
+
+  /** A pin that selects nothing, and so costs a client's server nothing. It replaces an ordinary one. */
+  async keep(id: GroupId): Promise<void> {
+    await this.#add("kept", await this.kept(), selectionOf(id));
+    await this.unpin(id);
+  }
+
+  async unkeep(id: GroupId): Promise<void> {
+    const kept = await this.kept();
+    if (kept.delete(selectionOf(id))) await this.#write("kept", kept);
+  }
+
+  kept(): Promise<Set<string>> {
+    return (this.#kept ??= readPins(this.#driver.storage, "kept").then(
+      (kept) => new Set(kept),
+      (error: unknown) => {
+        this.#kept = undefined;
+        throw error;
+      },
+    ));
+  }
+
+  get pinned(): ReadonlySet<string> {
+    return this.#pins;
+  }
+
+  async #add(name: ListName, list: Set<string>, selection: string): Promise<void> {
     // An earlier call may have failed to store it.
-    if (this.#pins.has(selection)) return await this.#written.catch(() => this.#write());
-    this.#pins.add(selection);
-    await this.#write();
+    if (list.has(selection)) return await this.#written[name].catch(() => this.#write(name, list));
+    await this.#write(name, list.add(selection));
   }
 
   async unpin(id: GroupId): Promise<void> {
@@ -59,7 +89,7 @@ export class Pins {
     const selection = selectionOf(id);
     const { core } = this.#driver;
     core.selection.unpin(selection, core.groups.get(selection));
-    if (this.#pins.delete(selection)) await this.#write();
+    if (this.#pins.delete(selection)) await this.#write("pins", this.#pins);
   }
 
   /** Throws `INVALID_OPTIONS` unless a pin or the option `replicate` covers an id. */
@@ -75,13 +105,13 @@ export class Pins {
     throw invalid(`${method} is for nodes with the option replicate: this one holds all groups of its domains`);
   }
 
-  #write(): Promise<void> {
-    const write = (): Promise<void> => writeSecret(this.#driver.storage, FILE, encodeJson([...this.#pins]));
-    return (this.#written = this.#written.then(write, write));
+  #write(name: ListName, list: ReadonlySet<string>): Promise<void> {
+    const write = (): Promise<void> => writeSecret(this.#driver.storage, name, encodeJson([...list]));
+    return (this.#written[name] = this.#written[name].then(write, write));
   }
 
   /** Removes the local copy of a group that is loaded, or deleted. */
-  async forget(group: Group): Promise<void> {
+  async forget(group: Group, kept: ReadonlySet<string>): Promise<void> {
     this.#check("forget");
     const { core } = this.#driver;
     const name = formatGroupId(group.id);
@@ -91,8 +121,14 @@ export class Pins {
     }
     if (group.handles > 0) throw invalid(`group ${name} is open: close it before it is forgotten`);
     this.#driver.serverLink?.sweep();
-    if (core.selection.replicates(group.key))
+    if (core.selection.replicates(group.key) || groupKeyPrefixes(group.key).some((prefix) => kept.has(prefix)))
       throw invalid(`group ${name} is pinned, or below a pinned id: unpin it first`);
+    await this.remove(group);
+  }
+
+  /** Removes a local copy without any check. */
+  async remove(group: Group): Promise<void> {
+    const { core } = this.#driver;
     this.#driver.checkOpen();
     const committed = new Promise<void>((resolve, reject) => {
       core.forget(group, resolve);

@@ -22,7 +22,7 @@ export function saveFacts(role: Role): SaveFacts {
 class UnsentGroups {
   readonly #driver: Driver;
   readonly #candidates: Set<string>;
-  /** See `ConfirmedWrites.doubts`. */
+  /** See `StoredConfirmations.doubts`. */
   #doubts = 0;
   /** When each group was last seen with unsent writes. */
   readonly #unsentAt = new Map<Group, number>();

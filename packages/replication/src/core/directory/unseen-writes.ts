@@ -2,62 +2,87 @@ import { VersionVector, actorNode } from "@coppice/crdt";
 import type { DomainIndex } from "./domain-index.ts";
 import { SEEN, UNSEEN } from "./group-rows.ts";
 import type { Group } from "./group.ts";
+import type { Section } from "./section.ts";
 import type { Run } from "../events/run.ts";
 import { type FirstWrites, contentSince, unconfirmedSince } from "../group/first-writes.ts";
 import { restoredAt } from "../group/restored-epoch.ts";
-import type { GroupRef } from "../wire/messages.ts";
+import type { Ack, GroupRef } from "../wire/messages.ts";
 
-/** The part of a member that counts and stores confirmations; see `ConfirmedWrites`. */
-export interface ConfirmedCounts {
+/** What a member stores of this record; see `StoredConfirmations`. */
+export interface Confirmed {
+  /** How many own events of a group are confirmed. */
   of(group: Group): number;
+  /** A lasting peer has all own events of a group, but for so many. */
+  confirm(group: Group, unconfirmed: number): void;
+  equal(...part: EqualPart): void;
   wrote(group: Group, run: Run): void;
   forget(group: Group): void;
 }
 
+/** The groups of a section from one hash to another, with some exceptions. */
+type EqualPart = [section: Section, except?: ReadonlySet<number>, from?: number, to?: number];
+
+/** See `Peer.isLasting`. */
+interface Witness {
+  readonly isLasting: boolean;
+}
+
 /**
- * Tracks own writes that no peer is known to have, so that they are kept when a peer ends the epoch. In doubt a write
- * counts as unseen.
+ * The record of the own writes that no lasting peer is known to have. They are kept when a peer ends the epoch, and count as
+ * unsent. In doubt a write counts as unseen.
  *
  * A peer is known to have a group's own writes when it has sent a vector that covers them, acknowledged the last one,
- * or had the same sum of the whole domain.
+ * or had the same digest. The word of any other than a lasting peer is ignored, because it may drop its copy.
  */
 export class UnseenWrites {
+  /** A member sets it. */
+  stored: Confirmed | undefined;
   /** A client sets it; see `Authors.isGuest`. */
   declare isGuest: ((group: Group) => boolean) | undefined;
   /** A member sets it; see `Newcomer`. */
   newcomer: { readonly startedAt: number; isUnshared(group: Group): boolean } | undefined;
   readonly #nodes: readonly string[];
-  readonly #confirmed: () => ConfirmedCounts | undefined;
   /** Domains of which a peer had everything once in this process. */
   readonly #seenDomains = new Set<string>();
   /** What the node that deleted a group knew of it, for groups deleted in this process. */
   readonly #deleted = new Map<string, VersionVector>();
 
   /** @param nodes the parts of this node's actors that name it. A guest in a store of an earlier release has two. */
-  constructor(nodes: readonly string[], confirmed: () => ConfirmedCounts | undefined) {
-    this.#confirmed = confirmed;
+  constructor(nodes: readonly string[]) {
     this.#nodes = nodes;
   }
 
   /** Own events of a group have left this node. */
   wrote(group: Group, run: Run): void {
     group.isUnseen = true;
-    this.#confirmed()?.wrote(group, run);
+    this.stored?.wrote(group, run);
     group.engine?.incarnation.published(run.actor, run.lastSeq);
   }
 
   /** A peer told its vector of the group, in this epoch. */
-  told(group: Group, vector: VersionVector): void {
-    if (!this.#isSeen(group) && this.ownBeyond(group.vector, vector) === 0) this.#saw(group);
+  told(peer: Witness, group: Group, vector: VersionVector): void {
+    if (!peer.isLasting) return;
+    const unconfirmed = this.ownBeyond(group.vector, vector);
+    if (unconfirmed === 0 && !this.#isSeen(group)) this.#saw(group);
+    this.stored?.confirm(group, unconfirmed);
   }
 
-  /** A peer acknowledged an event of this process. */
-  acknowledged(group: Group, seq: number): void {
-    if (seq >= (group.engine?.incarnation.seq ?? Number.POSITIVE_INFINITY)) this.#saw(group);
+  /** A peer acknowledged an event, in this epoch. Only one of this process says that the peer has the earlier ones. */
+  acknowledged(peer: Witness, group: Group, { actor, seq }: Ack): void {
+    const incarnation = group.engine?.incarnation;
+    if (!peer.isLasting || incarnation?.issuer !== actor) return;
+    if (seq >= incarnation.seq) this.#saw(group);
+    this.stored?.confirm(group, Math.max(0, group.vector.get(actor) - seq));
+  }
+
+  /** A peer has the same digests in a part of a section. */
+  equal(peer: Witness, ...part: EqualPart): void {
+    if (peer.isLasting) this.stored?.equal(...part);
   }
 
   /** A peer has the same of all these groups. */
-  saw(index: DomainIndex): void {
+  saw(peer: Witness, index: DomainIndex): void {
+    if (!peer.isLasting) return;
     index.setAll(UNSEEN, false);
     if (index.isSelection) index.setAll(SEEN, true);
     else this.#seenDomains.add(index.name);
@@ -66,7 +91,7 @@ export class UnseenWrites {
   /** The confirmations of a group no longer count. */
   doubt(group: Group): void {
     group.isUnseen = true;
-    this.#confirmed()?.forget(group);
+    this.stored?.forget(group);
   }
 
   #saw(group: Group): void {
@@ -76,7 +101,7 @@ export class UnseenWrites {
 
   /** The group enters another epoch; `former` is what was known of the one that ends, here or by who ended it. */
   leaves(group: Group, former: VersionVector | undefined): void {
-    this.#confirmed()?.forget(group);
+    this.stored?.forget(group);
     if (group.phase === "deleted" && former !== undefined) this.#deleted.set(group.key, former);
     else this.#deleted.delete(group.key);
   }
@@ -91,7 +116,7 @@ export class UnseenWrites {
     // A guest may have written under another id.
     if (this.isGuest?.(group) === true && theirs?.includes(group.vector) !== true) return group.vector.total();
     if (this.#isSeen(group) && group.engine?.unacknowledged.isEmpty !== false) return 0;
-    const [beyond, confirmed] = [this.ownBeyond(group.vector, theirs), this.#confirmed()?.of(group) ?? 0];
+    const [beyond, confirmed] = [this.ownBeyond(group.vector, theirs), this.stored?.of(group) ?? 0];
     return confirmed === 0 ? beyond : Math.max(0, Math.min(beyond, this.ownBeyond(group.vector) - confirmed));
   }
 

@@ -18,6 +18,7 @@ import { equalDigest } from "../group/digest.ts";
 import { stateToKeep } from "../group/kept-state.ts";
 import { unknownType } from "../group/unknown-type.ts";
 import { HASH_MAX } from "../directory/domain-index.ts";
+import { fileOfPart } from "../directory/file-parts.ts";
 import type { Group } from "../directory/group.ts";
 import { GroupDirectory } from "../directory/group-directory.ts";
 import type { RowNumber } from "../directory/group-rows.ts";
@@ -441,10 +442,23 @@ export class GroupTable {
     this.#environment.wake();
   }
 
-  /** Deletes a group for good: its next epoch is a tombstone. Calls back once that is on stable storage. */
-  delete(group: Group, then: () => void): void {
-    if (group.phase === "deleted") return this.#environment.pipeline.whenDeleted(then);
-    this.#restart(group, nextEpoch(group), group.typeName, group.vector.clone());
+  /** The group, or an empty one that is about to be deleted. */
+  blank(id: GroupId, type: string): Group {
+    const key = encodeGroupId(id);
+    if (!this.groups.has(key)) this.checkRoom(2);
+    return this.groups.get(key) ?? this.groups.add(id, key, type, 1);
+  }
+
+  /**
+   * Deletes a group for good: its next epoch is a tombstone. Calls back once that is on stable storage.
+   *
+   * @param atPeers the epoch at a peer, which may be a later one
+   */
+  delete(group: Group, then: () => void, atPeers: number = 0): void {
+    const isBehind = atPeers > group.epoch && atPeers % 2 === 1;
+    if (group.phase === "deleted" && !isBehind) return this.#environment.pipeline.whenDeleted(then);
+    if (isBehind) this.#restart(group, nextEpoch({ id: group.id, epoch: atPeers }), group.typeName);
+    else this.#restart(group, nextEpoch(group), group.typeName, group.vector.clone());
     this.#storeDeletion(group, () => {
       this.#environment.repair(group);
       then();
@@ -474,14 +488,11 @@ export class GroupTable {
     const unseen = safe === "all" ? 0 : this.#eventsAtRisk(group, recorded ?? known ?? kept, keepsAll);
     const isUnread = (group.phase === "stored" || group.phase === "loading") && group.isStored;
     if (isUnread && (unseen > 0 || group.hasJournalTail)) return false;
-    const cause = ref.epoch % 2 === 0 ? "was deleted, and " : "";
-    this.#notice(
-      "EPOCH_SUPERSEDED",
-      group,
-      `${cause}moves from epoch ${group.epoch} to ${ref.epoch}, following a peer`,
-    );
+    const move = `moves from epoch ${group.epoch} to ${ref.epoch}, following a peer`;
+    if (!this.#isPart(group))
+      this.#notice("EPOCH_SUPERSEDED", group, ref.epoch % 2 ? move : `was deleted, and ${move}`);
     if (this.#keepFirstWrites(group, ref, theirs)) return true;
-    if (unseen > 0) this.#moveAside(group, unseen, kept);
+    if (unseen > 0) this.#moveAside(group, unseen, kept, ref.epoch % 2 === 0);
     const former = group.vector.clone();
     if (known !== undefined) former.merge(known);
     // A tombstone lists what was deleted on purpose. With the events that a restore has cut, other members would keep none of them.
@@ -534,7 +545,7 @@ export class GroupTable {
     return true;
   }
 
-  #moveAside(group: Group, events: number, kept: VersionVector | undefined): void {
+  #moveAside(group: Group, events: number, kept: VersionVector | undefined, isDeletion: boolean): void {
     const { engine } = group;
     const about = `epoch ${group.epoch} of group ${formatGroupId(group.id)} had ${events} events that may be nowhere else`;
     if (engine !== undefined) {
@@ -543,7 +554,13 @@ export class GroupTable {
       else provisional.setAsideEpoch(engine, kept);
     }
     const what = engine === undefined ? "they cannot be read" : "its state is set aside";
-    this.#environment.engine.notice("MOVED_ASIDE", `${about}; ${what}`, { group: group.id });
+    if (!isDeletion || !this.#isPart(group))
+      this.#environment.engine.notice("MOVED_ASIDE", `${about}; ${what}`, { group: group.id });
+  }
+
+  /** The notice about the manifest of a file stands for its parts. */
+  #isPart({ id }: Group): boolean {
+    return typeof id.at(-1) === "number" && fileOfPart(id, this.groups) !== undefined;
   }
 
   /** Tells apart the states that are set aside in one epoch, also across restarts. */
@@ -669,7 +686,7 @@ export function adoptScanned(table: GroupTable, stored: StoredGroup, now: number
 }
 
 /** Throws `LIMIT_EXCEEDED` after the last one, which only a malicious peer can cause. */
-function nextEpoch(group: Group): number {
+function nextEpoch(group: Pick<Group, "id" | "epoch">): number {
   if (group.epoch < SEQ_MAX) return group.epoch + 1;
   const message = `group ${formatGroupId(group.id)} is in its last epoch (${group.epoch}): use another group`;
   throw new ReplicationError("LIMIT_EXCEEDED", message);

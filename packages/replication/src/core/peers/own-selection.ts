@@ -36,6 +36,8 @@ export interface SelectionRules {
  * for what is open here, now and then (`AntiEntropy.begin`).
  */
 export class OwnSelection {
+  /** A member sets it; see `StoredConfirmations.owes`. */
+  declare isOwed: ((group: Group) => boolean) | undefined;
   readonly #peers: PeerTable;
   /** What stays selected until it is told otherwise; undefined for a node that replicates whole domains. */
   readonly #standing: Set<string> | undefined;
@@ -76,14 +78,14 @@ export class OwnSelection {
     return !this.isPartial || (this.selections.covers(key) && this.#rules?.excludes(key) !== true);
   }
 
-  /** Selects a group in whose journal own writes were found that may be nowhere else; true when it was not selected. */
+  /** Selects a group with own writes that may be nowhere else; true when it was not selected. */
   takes(group: Group): boolean {
-    return this.isPartial && owes(group) && this.add(group.key);
+    return this.isPartial && this.#owes(group) && this.add(group.key);
   }
 
   /** Lets a group go that nobody has open, unless it is pinned, or has own events that may be nowhere else. */
   settle(group: Group): void {
-    if (!this.isPartial || group.handles > 0 || owes(group)) return;
+    if (!this.isPartial || group.handles > 0 || this.#owes(group)) return;
     // It is to be compared when it is opened again.
     if (this.delete(group.key) && !this.selections.covers(group.key)) group.isCompared = false;
   }
@@ -174,9 +176,9 @@ export class OwnSelection {
     for (const peer of this.#peers.members.values())
       for (const selection of peer.unanswered) this.#tell(peer, selection);
   }
-}
 
-/** Whether a group has own writes that no peer is known to have, as far as this node keeps track of them. */
-function owes({ engine, parked }: Group): boolean {
-  return parked !== undefined || (engine !== undefined && engine.ownRuns().length > 0);
+  /** Whether a group has own writes that no peer is known to have, as far as this node keeps track of them. */
+  #owes(group: Group): boolean {
+    return group.parked !== undefined || (group.engine?.ownRuns().length ?? 0) > 0 || this.isOwed?.(group) === true;
+  }
 }

@@ -1,6 +1,6 @@
 import { VersionVector } from "@coppice/crdt";
 import type { PeerId } from "../../transport.ts";
-import type { CatchUp } from "./catch-up.ts";
+import type { CatchUp, Point } from "./catch-up.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Topic } from "../peers/relay.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
@@ -18,13 +18,15 @@ export interface ReadLevel {
    * list, so must the other linked peers, unless they leave before they answer.
    */
   readonly due?: readonly PeerId[] | undefined;
+  /** Whether the answers suffice, and nothing is fetched. */
+  readonly onlyAsks?: true;
 }
 
 /** A read that waits; `cancel` stops waiting, `answered` names the peers heard so far. */
 export interface ReadHandle {
   answered(): readonly PeerId[];
-  /** The epoch of the group at each of those. */
-  readonly epochs: ReadonlyMap<PeerId, number>;
+  /** What each of those has of the group. */
+  readonly points: ReadonlyMap<PeerId, Point>;
   /** The due peers that have not answered, or whose events have not arrived. */
   readonly awaited: ReadonlySet<PeerId>;
   cancel(): void;
@@ -32,8 +34,7 @@ export interface ReadHandle {
 
 interface Question extends ReadLevel {
   readonly group: Topic;
-  /** With the epoch that each told. */
-  readonly answered: Map<PeerId, number>;
+  readonly answered: Map<PeerId, Point>;
   /** Counts down for each that has answered and knows nothing more than is known here. */
   replicas: number;
   /** The peers that `due` demands, and that have yet to be heard. */
@@ -70,7 +71,7 @@ export class MemberReads {
     }
     return {
       answered: () => [...question.answered.keys()],
-      epochs: question.answered,
+      points: question.answered,
       awaited,
       cancel: () => this.#end(id),
     };
@@ -109,12 +110,13 @@ export class MemberReads {
       if (peer.hello) this.#settle(peer.id, message.id, question);
       return;
     }
-    question.answered.set(peer.id, message.epoch);
+    question.answered.set(peer.id, message);
     const done = (): void => {
       if (question.among?.has(peer.id) ?? (question.due || !peer.isTransient)) question.replicas--;
       this.#settle(peer.id, message.id, question);
     };
-    question.stops.push(this.#catchUp.reach(question.group, message, done, peer.id));
+    if (question.onlyAsks) done();
+    else question.stops.push(this.#catchUp.reach(question.group, message, done, peer.id));
   }
 
   #settle(peer: PeerId, id: number, question: Question): void {

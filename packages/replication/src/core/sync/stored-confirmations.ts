@@ -1,5 +1,5 @@
 /**
- * Counts for each group how many of this member's own events a lasting member has confirmed, and stores that as a note of the group:
+ * What a member stores of `UnseenWrites`: for each group, how many of its own events are confirmed. That is a note of the group:
  * `uint epoch, uint events`. A node's writes follow each other, so the confirmed ones are its first. A second note has the epoch
  * of a device's own deletion, until that is confirmed.
  *
@@ -11,11 +11,10 @@ import { type GroupNote, decodeGroupKey, encodeGroupId } from "@coppice/storage"
 import { HASH_MAX } from "../directory/domain-index.ts";
 import type { Group, GroupView } from "../directory/group.ts";
 import type { Section } from "../directory/section.ts";
+import type { Confirmed } from "../directory/unseen-writes.ts";
 import type { Run } from "../events/run.ts";
 import { equalDigest } from "../group/digest.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
-import type { Peer } from "../peers/peer.ts";
-import type { Ack, Vector } from "../wire/messages.ts";
 
 export const CONFIRMED_NOTE = "c";
 const OWED_NOTE = `${CONFIRMED_NOTE}d`;
@@ -24,7 +23,7 @@ const SERVER_ACTORS_MAX = 256;
 
 type Count = readonly [epoch: number, events: number];
 
-export class ConfirmedWrites {
+export class StoredConfirmations implements Confirmed {
   readonly #core: CoreEnvironment;
   /** By group key. */
   readonly #counts = new Map<string, Count>();
@@ -41,9 +40,9 @@ export class ConfirmedWrites {
     this.#core = core;
   }
 
-  /** A member that selects groups keeps its unconfirmed runs instead; see `Unacknowledged`. */
+  /** A server that selects groups has only its unconfirmed runs; see `Unacknowledged`. A device may have replicated everything before. */
   start(notes: readonly GroupNote[], isDevice: boolean): void {
-    if (this.#core.selection.isPartial) return;
+    if (this.#core.selection.isPartial && !isDevice) return;
     this.#holder = isDevice ? "device" : "server";
     for (const { id, name, bytes = new Uint8Array() } of notes) {
       const reader = new Reader(bytes);
@@ -64,9 +63,20 @@ export class ConfirmedWrites {
     this.#note(key, OWED_NOTE, [epoch + 1]);
   }
 
-  /** False also for a deletion that was withdrawn. */
-  owesDeletion({ key, epoch }: Group): boolean {
-    return epoch >= (this.#owed.get(key) ?? Infinity);
+  /** Whether this is a device with an unconfirmed deletion of a group, unless that was withdrawn, or with unconfirmed events. */
+  owes(group: Group): boolean {
+    if (this.#holder !== "device") return false;
+    return group.epoch >= (this.#owed.get(group.key) ?? Infinity) || this.#core.unseen.count(group, undefined) > 0;
+  }
+
+  /** A device that selects groups would never send the others. Call it once the stored groups are listed. */
+  selectOwed(): void {
+    const { groups, selection, unseen } = this.#core;
+    if (!selection.isPartial || this.#holder !== "device") return;
+    for (const view of groups.views()) {
+      const mayOwe = this.#owed.has(view.key) || unseen.ownBeyond(view.vector) > this.of(view);
+      if (mayOwe) selection.takes(groups.get(view.key) as Group);
+    }
   }
 
   /** The events of a group have changed. */
@@ -96,35 +106,26 @@ export class ConfirmedWrites {
     }
     this.#open = undefined;
     this.doubts++;
+    this.selectOwed();
   }
 
-  onVector(peer: Peer, { group: { key, epoch }, vector }: Vector): void {
-    const group = this.#openFor(peer)?.has(key) === true ? this.#core.groups.get(key) : undefined;
-    if (group?.epoch === epoch) this.#confirm(group, this.#core.unseen.ownBeyond(group.vector, vector));
-  }
-
-  onAck(peer: Peer, { key, epoch, actor, seq }: Ack): void {
-    const group = this.#openFor(peer) && this.#core.groups.get(key);
-    if (group?.epoch === epoch && group.engine?.incarnation.issuer === actor)
-      this.#confirm(group, Math.max(0, group.vector.get(actor) - seq));
-  }
-
-  /** A peer has the same digests in a section, from one hash to another, with some exceptions. */
-  equal(peer: Peer, section: Section, except?: ReadonlySet<number>, from: number = 0, to: number = HASH_MAX): void {
-    const { groups } = this.#core;
+  equal(section: Section, except?: ReadonlySet<number>, from: number = 0, to: number = HASH_MAX): void {
+    if (!this.#isCounting) return;
+    const { groups, selection } = this.#core;
     const { rows, domains } = groups.contents();
-    const open = this.#openFor(peer);
-    for (const key of open ?? []) {
-      const row = rows.records.find(key);
+    const open = (this.#open ??= new Set(groups.keys()));
+    for (const key of open) {
+      // A device selects every group that it owes.
+      const row = selection.replicates(key) ? rows.records.find(key) : undefined;
       if (row !== undefined) {
         const [hash, domain] = [rows.records.hash(row), domains[rows.domain(row)]?.name ?? ""];
         if (hash < from || hash > to || except?.has(hash) === true || !section.covers({ key, domain })) continue;
       }
       const group = groups.view(key);
       if (group?.hasJournalTail === true || group?.engine?.incarnation.hasUnpublished === true) continue;
-      if (row === undefined || group === undefined || (group.isEmpty && group.epoch === 1)) open?.delete(key);
+      if (row === undefined || group === undefined || (group.isEmpty && group.epoch === 1)) open.delete(key);
       // The digest that was compared lacks the writes that wait for their commit.
-      else if (equalDigest(rows.digest(row), group.digest())) this.#confirm(group, 0);
+      else if (equalDigest(rows.digest(row), group.digest())) this.confirm(group, 0);
     }
   }
 
@@ -137,22 +138,22 @@ export class ConfirmedWrites {
     return this.#holder === "device" || (this.#holder === "server" && this.#core.groups.size <= SERVER_GROUPS_MAX);
   }
 
-  /** Undefined if the peer's word does not count. */
-  #openFor(peer: Peer): Set<string> | undefined {
-    if (!this.#isCounting || !peer.isLasting || !this.#core.peers.members.has(peer.id)) return undefined;
-    return (this.#open ??= new Set(this.#core.groups.keys()));
-  }
-
-  #confirm(group: GroupView, unconfirmed: number): void {
+  confirm(group: GroupView, unconfirmed: number): void {
+    if (!this.#isCounting) return;
     const { key, epoch, vector } = group;
+    const { groups, selection, unseen } = this.#core;
     if (unconfirmed === 0) this.#open?.delete(key);
-    if (this.#owed.delete(key)) this.#note(key, OWED_NOTE, undefined);
+    const wasDeletionOwed = this.#owed.delete(key);
+    if (wasDeletionOwed) this.#note(key, OWED_NOTE, undefined);
     if (this.#holder === "server" && vector.size > SERVER_ACTORS_MAX) return;
-    const events = this.#core.unseen.ownBeyond(vector) - unconfirmed;
-    if (events <= this.of(group)) return;
-    if (this.#holder === "device") return this.#store(key, [epoch, events]);
-    this.#counts.set(key, [epoch, events]);
-    this.#unsaved.add(key);
+    const events = unseen.ownBeyond(vector) - unconfirmed;
+    const isMore = events > this.of(group);
+    if (isMore && this.#holder === "device") this.#store(key, [epoch, events]);
+    else if (isMore) {
+      this.#counts.set(key, [epoch, events]);
+      this.#unsaved.add(key);
+    }
+    if ((isMore || wasDeletionOwed) && selection.isPartial) selection.settle(groups.get(key) as Group);
   }
 
   #store(key: string, count: Count | undefined): void {
