@@ -30,6 +30,8 @@ export { type HiddenPresence, hiddenPresence } from "./node/hidden-presence.ts";
 export { WatchedGroups } from "./feeds/watched-groups.ts";
 export { SinkFailure } from "./feeds/sink-failure.ts";
 export { forgetFeed } from "#fleet";
+export { type Files, filesOf } from "./tabs/tab-files.ts";
+export type { PeerCopy } from "./node/files/lasting-peers.ts";
 export { checkFunction } from "./error.ts";
 export { resealGroups } from "./keys/reseal.ts";
 export { KeyStore } from "./keys/key-store.ts";

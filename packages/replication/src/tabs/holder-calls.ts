@@ -17,6 +17,7 @@ import { unknownType } from "../core/group/unknown-type.ts";
 import { ReplicationError, closed } from "../error.ts";
 import type { Driver } from "../node/driver.ts";
 import { type BaseNode, openRole } from "../node/base-node.ts";
+import { FileCalls } from "../node/files/file-calls.ts";
 import { type GroupFacts, groupFacts } from "../node/group-facts.ts";
 import type { ReadLevel } from "../core/sync/member-reads.ts";
 import { knowBelowHere, selectBelowHere } from "../node/groups-below.ts";
@@ -200,6 +201,11 @@ export class HolderCalls {
     if (!(method in node)) throw invalid(`the leader tab lacks ${method}: use createNode in every tab`);
     const last = { ...options, signal };
     return Reflect.apply(Reflect.get(node, method), node, method === "deliver" ? [last] : [argument, last]);
+  }
+
+  files(signal: AbortSignal, method: keyof FileCalls, args: readonly unknown[]): Promise<unknown> {
+    const calls = new FileCalls(this.#role);
+    return Reflect.apply(calls[method], calls, [...args, signal]) as Promise<unknown>;
   }
 
   /** The former holder knew the user. Offline, this one would ask only after a write, when the next user may have signed in. */

@@ -1,0 +1,59 @@
+// What attachments need of a node beyond its public API. A tab sends these calls to the holder, so each is idempotent.
+import { type GroupId, decodeGroupKey } from "@coppice/storage";
+import { selectionOf } from "../../core/directory/selections.ts";
+import type { Role } from "../role.ts";
+import { type PeerCopy, askPeers } from "./lasting-peers.ts";
+import { evict, release } from "./release.ts";
+
+type Signal = AbortSignal | undefined;
+
+/** A file is named by the id that its groups are below. */
+export class FileCalls {
+  readonly #role: Role;
+
+  constructor(role: Role) {
+    this.#role = role;
+  }
+
+  /** See {@link release}. */
+  release(files: readonly GroupId[], asks: boolean, signal: Signal): Promise<number> {
+    return release(this.#role, files, asks, signal);
+  }
+
+  /** See {@link evict}. */
+  evict(file: GroupId, signal: Signal): Promise<void> {
+    return evict(this.#role, file, signal);
+  }
+
+  /** See {@link askPeers}. */
+  ask(ids: readonly GroupId[], isPatient: boolean, signal: Signal): Promise<PeerCopy[] | undefined> {
+    return askPeers(this.#role, ids, isPatient, signal);
+  }
+
+  /** See `Role.deleteUnseen`. */
+  async deleteUnseen(id: GroupId, typeName: string, epoch: number, signal: Signal): Promise<void> {
+    this.#role.checkDomain(id);
+    await this.#role.driver.unlisted?.listed(id);
+    await this.#role.deleteUnseen(id, typeName, epoch, signal);
+  }
+
+  /** A member passes on what it keeps, so it selects that. A client passes on nothing. */
+  async keep(file: GroupId): Promise<void> {
+    const { driver, pins } = this.#role;
+    if (driver.core.selection.isPartial) await (driver.isClient ? pins.keep(file) : pins.pin(file));
+  }
+
+  async unkeep(file: GroupId): Promise<void> {
+    const { driver, pins } = this.#role;
+    if (driver.core.selection.isPartial) await Promise.all([pins.unkeep(file), pins.unpin(file)]);
+  }
+
+  /** The ids below a prefix that are kept, and whether a client's is an ordinary pin, as an earlier release has stored them. */
+  async kept(prefix: GroupId): Promise<[id: GroupId, isOutdated: boolean][]> {
+    const { driver, pins } = this.#role;
+    const below = selectionOf(prefix);
+    return [...new Set([...(await pins.kept()), ...pins.pinned])]
+      .filter((selection) => selection.startsWith(below))
+      .map((selection) => [decodeGroupKey(`${selection}!`), driver.isClient && pins.pinned.has(selection)]);
+  }
+}

@@ -1,0 +1,147 @@
+// Erases the local copies of files, each whole or not at all, and only after a proof that a lasting peer has it.
+import type { GroupId } from "@coppice/storage";
+import { checkAborted } from "@coppice/storage/basics";
+import type { Group } from "../../core/directory/group.ts";
+import { selectionOf } from "../../core/directory/selections.ts";
+import { ReplicationError } from "../../error.ts";
+import { tryToLoad } from "../groups.ts";
+import type { Role } from "../role.ts";
+import { linksSettled } from "./lasting-peers.ts";
+import { prove } from "./proofs.ts";
+
+/** A peer loads the groups that it is asked about, and a client selects them. So many share one sync. */
+const WAVE_BYTES = 8 * 1024 * 1024;
+const WAVE_GROUPS = 128;
+
+/** What this node has of a file. */
+interface Copy {
+  readonly id: GroupId;
+  /** Each group with the state that a proof covers. */
+  readonly states: ReadonlyMap<Group, string>;
+}
+
+/**
+ * Erases the files below these ids that are not kept, and resolves to the number of those that stay for another reason.
+ *
+ * @param asks whether to wait for proofs. Without them, only a client's read copies go.
+ */
+export async function release(
+  role: Role,
+  ids: readonly GroupId[],
+  asks: boolean,
+  signal: AbortSignal | undefined,
+): Promise<number> {
+  if (!role.driver.core.selection.isPartial) return 0;
+  const [kept] = await Promise.all([role.pins.kept(), role.driver.setAside.load()]);
+  const isKept = (id: GroupId): boolean => kept.has(selectionOf(id)) || isPinned(role, id);
+  const files = ids.filter((id) => !isKept(id));
+  let staying = files.length;
+  const mayGo = (id: GroupId): boolean => asks || !groupsBelow(role, id).some((group) => needsProof(role, group));
+  const copies: Copy[] = [];
+  for (const id of files.filter(mayGo)) copies.push(await copyOf(role, id, signal));
+  const sent = copies.filter((copy) => isSent(role, copy));
+  for (const wave of waves(sent, ({ states }) => [...states.keys()])) {
+    const proved = await proveCopies(role, wave, signal);
+    // The peers would fail the following waves too.
+    if (proved.length === 0) break;
+    const free = proved.filter((copy) => !isKept(copy.id) && isFree(role, copy));
+    staying -= free.length;
+    await Promise.all(free.map((copy) => erase(role, copy)));
+  }
+  return staying;
+}
+
+/** Ends the keeping of a file, and erases it unless it is open. Rejects with `NOT_REPLICATED`, and changes nothing, without a proof. */
+export async function evict(role: Role, id: GroupId, signal: AbortSignal | undefined): Promise<void> {
+  if (!role.driver.core.selection.isPartial) return await role.unpin(id);
+  await role.driver.setAside.load();
+  const copy = await copyOf(role, id, signal);
+  if (!isSent(role, copy) || (await proveCopies(role, [copy], signal)).length === 0) {
+    const remedy = "connect to a server, or to a device that stores everything on a disk, and try again";
+    const message = `no other node has confirmed a stable copy of the attachment ${String(id.at(-1))}; ${remedy}`;
+    throw new ReplicationError("NOT_REPLICATED", message);
+  }
+  checkAborted(signal);
+  await Promise.all([role.pins.unkeep(id), role.unpin(id)]);
+  if (!isPinned(role, id) && isFree(role, copy)) await erase(role, copy);
+}
+
+function isPinned({ driver }: Role, id: GroupId): boolean {
+  return driver.core.selection.selections.isBelowPrefix(`${selectionOf(id)}!`);
+}
+
+function groupsBelow({ driver: { core } }: Role, id: GroupId): Group[] {
+  const groups = [...core.groups.keysAfter(selectionOf(id), "")].flatMap((key) => core.groups.get(key) ?? []);
+  return groups.filter(({ phase }) => phase !== "deleted");
+}
+
+async function copyOf(role: Role, id: GroupId, signal: AbortSignal | undefined): Promise<Copy> {
+  // The directory does not know the events of a journal that a kill has left. A parked group is unsent in any case.
+  for (const group of groupsBelow(role, id))
+    if (group.hasJournalTail && !group.parked) await tryToLoad(role.driver, group, signal);
+  return { id, states: new Map(groupsBelow(role, id).map((group) => [group, stateOf(group)])) };
+}
+
+function stateOf({ epoch, vector }: Group): string {
+  return `${epoch} ${vector.total()}`;
+}
+
+/** A file with a refused part stays whole, so that its author can still read it. */
+function isSent({ driver: { core, setAside } }: Role, { id, states }: Copy): boolean {
+  const prefix = selectionOf(id);
+  return (
+    ![...states.keys()].some((group) => core.hasUnsent(group)) && !setAside.keys.some((key) => key.startsWith(prefix))
+  );
+}
+
+/** A client relies on its server for what it has only read. */
+function needsProof({ driver: { core, isClient } }: Role, group: Group): boolean {
+  return !isClient || group.hasJournalTail || core.unseen.ownBeyond(group.vector) > 0;
+}
+
+async function proveCopies(role: Role, copies: readonly Copy[], signal: AbortSignal | undefined): Promise<Copy[]> {
+  const unproved = new Set(copies.flatMap(({ states }) => [...states.keys()].filter((it) => needsProof(role, it))));
+  if (unproved.size > 0) await linksSettled(role, false, signal);
+  for (const wave of waves([...unproved], (group) => [group])) {
+    const proved = await prove(role, wave, signal);
+    for (const group of proved) unproved.delete(group);
+    // Several waves are those of one file.
+    if (proved.size < wave.length) break;
+  }
+  return copies.filter(({ states }) => ![...states.keys()].some((group) => unproved.has(group)));
+}
+
+/** Whether nobody uses a file, and nothing has come to it that the proof does not cover. */
+function isFree(role: Role, copy: Copy): boolean {
+  const isAsProved = (group: Group): boolean => copy.states.get(group) === stateOf(group) && group.phase !== "failed";
+  return isSent(role, copy) && groupsBelow(role, copy.id).every((group) => isAsProved(group) && group.handles === 0);
+}
+
+/** In one tick, so that one commit removes all parts. */
+async function erase(role: Role, { id }: Copy): Promise<void> {
+  const { selection, levels } = role.driver.core;
+  const removals = groupsBelow(role, id).map((group) => {
+    const removal = role.pins.remove(group);
+    selection.unselect(group.key, undefined);
+    if (!selection.selections.has(group.key)) levels.set(group.key, undefined);
+    return removal;
+  });
+  await Promise.all(removals);
+}
+
+/** Divides items by the size of their groups. An item that exceeds a wave is alone in it. */
+function* waves<Item>(items: readonly Item[], groupsOf: (item: Item) => readonly Group[]): Generator<Item[]> {
+  let [wave, bytes, count] = [[] as Item[], 0, 0];
+  for (const item of items) {
+    const groups = groupsOf(item);
+    const more = groups.reduce((sum, group) => sum + group.bytes, 0);
+    if (wave.length > 0 && (bytes + more > WAVE_BYTES || count + groups.length > WAVE_GROUPS)) {
+      yield wave;
+      [wave, bytes, count] = [[], 0, 0];
+    }
+    wave.push(item);
+    bytes += more;
+    count += groups.length;
+  }
+  if (wave.length > 0) yield wave;
+}
