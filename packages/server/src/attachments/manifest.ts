@@ -11,6 +11,13 @@ export function countParts(size: number): number {
   return Math.ceil(size / PART_BYTES);
 }
 
+/** The size of the file, if a stored value looks like a manifest. */
+export function sizeInManifest(value: unknown): number | undefined {
+  if (!ArrayBuffer.isView(value) || value.byteLength < HEAD_BYTES) return undefined;
+  const size = new DataView(value.buffer, value.byteOffset).getUint32(1);
+  return value.byteLength === HEAD_BYTES + countParts(size) * HASH_BYTES ? size : undefined;
+}
+
 async function sha256(bytes: Uint8Array): Promise<Uint8Array> {
   return new Uint8Array(await crypto.subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>));
 }

@@ -148,6 +148,6 @@ describe.each(["client", "member"])("a %s", { tags: "deep" }, (role) => {
     for (let turn = 0; turn < 2; turn++) expect(await same(files.blob(remote), file)).toBe(true);
     mend();
     await node.sync();
-    expect([...node.groups({ prefix: [...PREFIX, remote.id] })]).toEqual([]);
+    await expect.poll(() => [...node.groups({ prefix: [...PREFIX, remote.id] })]).toEqual([]);
   });
 });
