@@ -1,5 +1,6 @@
 /**
- * Attachments of clients and paired devices: bytes on the line, memory, a write beside an upload, and disk after a deletion.
+ * Attachments of clients and paired devices: bytes on the line, memory, a write beside an upload, disk after a deletion, and
+ * many small files.
  *
  * Run: `npm run bench -- attachments [--only SECTION,…] [--systems KIND,…] [--json FILE]`.
  */
@@ -122,6 +123,25 @@ async function disk(kind: Kind): Promise<Row[]> {
   ];
 }
 
+async function small(kind: Kind): Promise<Row[]> {
+  await using stage = new Stage(kind);
+  const nodes = [await stage.start("hub"), await stage.start("writer")] as const;
+  const written = async (): Promise<number> =>
+    (await nodes[0].ask<number>("writtenBytes")) + (await nodes[1].ask<number>("writtenBytes"));
+  const [count, bytes, before, startMs] = [1000, 20_000, await written(), performance.now()];
+  await nodes[1].ask("putMany", { count, bytes });
+  const seconds = (performance.now() - startMs) / 1000;
+  // The proofs and the erasing write too. The index stays.
+  for (let second = 0; kind !== "paired device" && (await nodes[1].ask<number>("heldGroups")) > 1; second++) {
+    if (second > 600) throw new Error("the writer has not erased its copies");
+    await sleep(1000);
+  }
+  return [
+    ["storing and uploading 1 000 files of 20 kB", seconds, "s"],
+    ["the disk writes of both nodes for those", ((await written()) - before) / (count * bytes), "x"],
+  ];
+}
+
 const commandLine = parseArgs({ options: { ...SECTION_OPTIONS, systems: { type: "string" } }, allowPositionals: true });
 const kinds = choose("kind", commandLine.values.systems?.split(",") ?? KINDS, KINDS);
 
@@ -135,5 +155,5 @@ async function forEachKind(measure: (kind: Kind) => Promise<Row[]>): Promise<Fig
   return figures;
 }
 
-const sections = Object.entries({ line, memory, beside, disk });
+const sections = Object.entries({ line, memory, beside, disk, small });
 await runSections(new Map(sections.map(([name, measure]) => [name, () => forEachKind(measure)])), commandLine);

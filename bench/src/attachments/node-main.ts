@@ -6,6 +6,7 @@ import { levelStorage } from "coppice/level";
 import { libp2pTransport, pairing } from "coppice/libp2p";
 import { sealed, sealedLog } from "coppice/sealed";
 import { webSocketTransport } from "coppice/websocket";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { openAsBlob } from "node:fs";
 import { createServer } from "node:http";
@@ -84,6 +85,15 @@ answerCommands({
   join: ({ code }: { code: string }) => devices.join(code).then(() => {}),
   put: async ({ path }: { path: string }) => files.put(await openAsBlob(path)),
   uploaded: ({ ref }: { ref: AttachmentRef }) => files.uploaded(ref),
+  /** Stores small files one after the other, and waits until the hub has all. */
+  async putMany({ count, bytes }: { count: number; bytes: number }) {
+    const refs: AttachmentRef[] = [];
+    while (refs.length < count) refs.push(await files.put(new Blob([randomBytes(bytes)])));
+    for (const ref of refs) await files.uploaded(ref);
+  },
+  heldGroups: () => [...node.groups({ prefix: ["photos"] })].length,
+  /** Linux counts in blocks of 512 bytes. */
+  writtenBytes: () => 512 * process.resourceUsage().fsWrite,
   async read({ ref, ...range }: { ref: AttachmentRef; start?: number; end?: number }) {
     let count = 0;
     for await (const bytes of files.read(ref, range)) count += bytes.length;
