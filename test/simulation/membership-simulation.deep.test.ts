@@ -1,13 +1,6 @@
-// The worlds replace the timers of their process, so they run in another one.
-import { spawnSync } from "node:child_process";
-import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { firstSeed } from "../../scripts/turns.mjs";
-
-function simulate(...args: string[]): string {
-  const main = fileURLToPath(new URL("../dist/simulation/main.js", import.meta.url));
-  return spawnSync(process.execPath, [main, ...args], { encoding: "utf8" }).stdout;
-}
+import { simulate } from "./simulate.test-support.ts";
 
 test("a seed names a whole membership world", () => {
   const first = simulate("--membership", "--from", "2", "--trace");

@@ -1,11 +1,18 @@
-// `npm run sim -- --fleet`, `--membership`, `--feeds` and `--devices`: many worlds of whole nodes, or one of them line by line.
+// `npm run sim -- --fleet`, `--membership`, `--feeds`, `--devices` and `--attachments`: many worlds of whole nodes, or one line by line.
 import { spawnSync } from "node:child_process";
+import { runAttachmentWorld } from "./attachments/run.ts";
 import { runFleetWorld } from "./fleet/world.ts";
 import { runDeviceWorld } from "./membership/devices.ts";
 import { runFeedWorld } from "./membership/feeds.ts";
 import { runMembershipWorld } from "./membership/world.ts";
 
-const WORLDS = { fleet: runFleetWorld, membership: runMembershipWorld, feeds: runFeedWorld, devices: runDeviceWorld };
+const WORLDS = {
+  fleet: runFleetWorld,
+  membership: runMembershipWorld,
+  feeds: runFeedWorld,
+  devices: runDeviceWorld,
+  attachments: runAttachmentWorld,
+};
 
 /** A killed node is never closed, so its process keeps it in memory. */
 const SEEDS_PER_PROCESS = 1000;
@@ -23,7 +30,7 @@ function runInProcesses(kind: string, from: number, count: number): boolean {
 
 /** Prints what the seeds came to; returns whether all oracles held. */
 export async function runWholeNodes(
-  kind: "fleet" | "membership" | "feeds" | "devices",
+  kind: "fleet" | "membership" | "feeds" | "devices" | "attachments",
   from: number,
   count: number,
   isTraced: boolean,

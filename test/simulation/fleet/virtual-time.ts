@@ -34,14 +34,18 @@ export async function withClockStopped<Result>(run: () => Promise<Result>): Prom
   }
 }
 
+/** A property that has another value while a world runs. */
+export type Replacement = readonly [object: object, name: string, value: unknown];
+
 /** Nothing else may run in the process meanwhile. Timers that are left over never fire. */
 export async function inVirtualTime<Result>(
   seed: number,
   limitMs: number,
   run: () => Promise<Result>,
+  further: readonly Replacement[] = [],
 ): Promise<Result> {
   const [timeline, realImmediate] = [new Timeline(), setImmediate];
-  const restore = install(timeline, new Random(seed, "process"));
+  const restore = install(timeline, new Random(seed, "process"), further);
   try {
     const state = { isDone: false };
     const result = run().finally(() => (state.isDone = true));
@@ -56,7 +60,7 @@ export async function inVirtualTime<Result>(
   }
 }
 
-function install(timeline: Timeline, random: Random): () => void {
+function install(timeline: Timeline, random: Random, further: readonly Replacement[]): () => void {
   const start = (run: () => void, delayMs: number, repeats: boolean): Timer => {
     const timer = new Timer();
     const fire = (): void => {
@@ -72,7 +76,7 @@ function install(timeline: Timeline, random: Random): () => void {
     (timer: Timer | Real): void =>
       timer instanceof Timer ? timer.cancel() : clearReal(timer);
   const fill = (bytes: Uint8Array): Uint8Array => (bytes.set(random.bytes(bytes.length)), bytes);
-  const replacements: [object, string, unknown][] = [
+  const replacements: Replacement[] = [
     [globalThis, "setTimeout", (run: () => void, delayMs = 1) => start(run, Math.max(1, delayMs), false)],
     [globalThis, "setInterval", (run: () => void, delayMs: number) => start(run, delayMs, true)],
     [globalThis, "setImmediate", (run: () => void) => start(run, 0.01, false)],
@@ -84,6 +88,7 @@ function install(timeline: Timeline, random: Random): () => void {
     [performance, "now", () => timeline.now],
     [Math, "random", random.float],
     [crypto, "getRandomValues", fill],
+    ...further,
   ];
   const undo = replacements.map(([object, name, value]) => {
     const former = Object.getOwnPropertyDescriptor(object, name);

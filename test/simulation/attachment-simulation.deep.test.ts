@@ -1,0 +1,17 @@
+import { expect, test } from "vitest";
+import { firstSeed } from "../../scripts/turns.mjs";
+import { simulate } from "./simulate.test-support.ts";
+
+// The first has tabs and large files, and the second has encrypted files.
+test.each(["34", "31"])("the seed %s names a whole attachment world", (seed) => {
+  const first = simulate("--attachments", "--from", seed, "--trace");
+  expect(first).toContain("healed");
+  expect(simulate("--attachments", "--from", seed, "--trace")).toBe(first);
+});
+
+test("attachments keep their invariants under faults", () => {
+  const report = simulate("--attachments", "--from", String(firstSeed()), "--seeds", "40");
+  expect(report).toContain("40 of 40 seeds, 0 violations");
+  for (const what of ["erased", "delete", "open alone", "power cut"])
+    expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
+});
