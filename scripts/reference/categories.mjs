@@ -25,7 +25,7 @@ const RULES = {
   coppice: [
     [/#\w+Error(Code)?$/, "Errors"],
     [/#(memoryStorage|GroupId|GroupStatus|VERSION)$|metrics\.d/, "Nodes"],
-    [/#(saveState|SaveState\w*|SetAsideWrite|Undo\w+|Layered|Origin)$/, "Replicas"],
+    [/#(saveState|SaveState\w*|SetAsideWrite|RefusalCode|Undo\w+|Layered|Origin)$/, "Replicas"],
     [/#(Value|Storable|VALUE_\w+|ValueOf|MutatorOf|AnyCrdtType)$/, "Data types"],
     [/#(CredentialSource|LoginStatus)$/, "Nodes"],
     [/^replication\/.*(access\/|permissions\/|precheck|#Level$)/, "Permissions and checks"],

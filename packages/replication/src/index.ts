@@ -76,6 +76,7 @@ export {
   type TransportContext,
   type TransportEvents,
 } from "./transport.ts";
+export type { RefusalCode } from "./client/common/refusal-reasons.ts";
 export type { SetAsideWrite } from "./client/rebase/set-aside-writes.ts";
 export type { SupersededContent, SupersededGroup } from "./replica/superseded.ts";
 export type { WaitOptions } from "./waiting.ts";

@@ -241,6 +241,7 @@ export {
   type SignalOptions,
   sessionTokenConcerns,
   type SubscribeOptions,
+  type RefusalCode,
   type SetAsideWrite,
   type SupersededContent,
   type SupersededGroup,

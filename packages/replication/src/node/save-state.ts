@@ -7,6 +7,7 @@ import { Replica } from "../replica/replica.ts";
 import { type BaseNode, openRole } from "./base-node.ts";
 import type { Role, SaveFacts } from "./role.ts";
 import { saveFacts } from "./unsent-groups.ts";
+import { type RefusalCode, codeOfReason } from "../client/common/refusal-reasons.ts";
 
 export interface SaveState {
   /**
@@ -26,8 +27,10 @@ export interface SaveState {
    * `hasUnsent`. `node.removeSuperseded` dismisses one.
    */
   readonly setAside: number;
-  /** The server's reason, while it cannot take an unsent write, as for a document above a budget. Otherwise absent. */
+  /** The reason, while the server cannot take an unsent write, as for a document above a budget. Otherwise absent. */
   readonly obstacle?: string;
+  /** The kind of that reason. It is present whenever `obstacle` is. */
+  readonly obstacleCode?: RefusalCode;
 }
 
 /** A store for React's `useSyncExternalStore`. The snapshot is the same object until it changes. */
@@ -97,7 +100,7 @@ function stateOf(
     isOnline,
     hasUnsent: unsent.some(covers),
     setAside: setAside.filter(covers).length,
-    ...(obstacle && { obstacle }),
+    ...(obstacle && { obstacle, obstacleCode: codeOfReason(obstacle) ?? "other" }),
   };
   if (hasFailed) return { status: "not saved", ...rest };
   if (unstored.some(covers)) return { status: "saving", ...rest };

@@ -1,6 +1,5 @@
 // Tracks the groups whose local writes are not stored, or not confirmed by a peer.
 import { encodeGroupId } from "@coppice/storage";
-import { NEEDS_KEYS } from "../client/protocol/writes/group-writes.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { Driver } from "./driver.ts";
 import type { Role, SaveFacts } from "./role.ts";
@@ -61,8 +60,8 @@ class UnsentGroups {
       unstored: unstored.map(({ key }) => key),
       setAside: this.#driver.setAside.conflicts(core.groups),
       obstacles: unsent.flatMap((group) => {
-        const reason = this.#driver.serverLink?.writes.obstacleOf(group);
-        return reason && reason !== NEEDS_KEYS ? [[group.key, reason] as const] : [];
+        const reason = this.#driver.serverLink?.writes.serverObstacleOf(group);
+        return reason === undefined ? [] : [[group.key, reason] as const];
       }),
     };
   }

@@ -2,7 +2,7 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, type BaseGroupStorage, type SupersededState, encodeGroupId } from "@coppice/storage";
 import { decodeJson } from "../bytes.ts";
 import { keptBody, keptType } from "../core/group/kept-state.ts";
-import { type SetAsideWrite, openWrite, roundPrefix } from "../client/rebase/set-aside-writes.ts";
+import { type SetAsideWrite, type StoredWrite, openWrite, roundPrefix } from "../client/rebase/set-aside-writes.ts";
 import { applyPatch, baseNoteName, baseOf } from "../client/rebase/state-patches.ts";
 import { ReplicationError } from "../error.ts";
 
@@ -42,7 +42,7 @@ export interface SupersededContent extends SupersededGroup {
 export interface KeptState extends SupersededState {
   /** The size of its patch, if it is stored as one. */
   readonly storedBytes?: number;
-  readonly rounds?: readonly { readonly serial: number | undefined; readonly writes: readonly SetAsideWrite[] }[];
+  readonly rounds?: readonly { readonly serial: number | undefined; readonly writes: readonly StoredWrite[] }[];
 }
 
 export async function* keptStates(
@@ -62,7 +62,7 @@ export async function* keptStates(
       const [prefix, rounds] = [roundPrefix(state), []] as [string, NonNullable<KeptState["rounds"]>[number][]];
       for await (const notes of storage.listNotes?.({ prefix, id: state.id }) ?? [])
         for (const { name, bytes } of notes) {
-          const writes = (bytes && decodeJson(bytes)) as SetAsideWrite[];
+          const writes = (bytes && decodeJson(bytes)) as StoredWrite[];
           rounds.push({ serial: Number(name.slice(prefix.length)) || undefined, writes });
         }
       // A tab gets the rounds with the state.

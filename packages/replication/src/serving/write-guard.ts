@@ -20,6 +20,7 @@ import { GroupSizes, isBuiltIn } from "./group-sizes.ts";
 import { RefusalLog } from "./refusal-log.ts";
 import { TappedKeys } from "../access/permissions/tapped-keys.ts";
 import type { User } from "../access/permissions/rules.ts";
+import { CHECKED_TYPE, CHECK_THREW, GROUP_FULL, UNKNOWN_TYPE } from "../client/common/refusal-reasons.ts";
 
 export interface WriteGuardEnvironment {
   readonly checks: readonly Check[];
@@ -63,7 +64,7 @@ export interface Hearing {
 export const ATTEMPTS_MAX = 3;
 const NOTICES_BURST = 20;
 /** The user does not see what was thrown, which may reveal the server's internals. */
-const FAILED: Objection = { cause: "failed", reason: "the server could not check the write" };
+const FAILED: Objection = { cause: "failed", reason: CHECK_THREW };
 
 export class WriteGuard {
   /** For the dashboard. */
@@ -155,7 +156,7 @@ export class WriteGuard {
   judgeType(key: string, typeName: string, existing: Group | undefined): Objection | undefined {
     const expected = this.#checks.find(([selection]) => key.startsWith(selection))?.[1].type.name ?? typeName;
     if (expected === typeName) return undefined;
-    const reason = `the server checks this group as type ${expected}, not ${typeName}`;
+    const reason = `${CHECKED_TYPE} ${expected}, not ${typeName}`;
     if (existing === undefined || existing.isEmpty || existing.phase === "deleted") return { cause: "invalid", reason };
     const remedy = "users cannot write to it until access.checks is corrected";
     this.#notice(`a check of type ${expected} covers it, but it has type ${typeName}; ${remedy}`, existing.id);
@@ -165,7 +166,7 @@ export class WriteGuard {
   /** The objection to a write that has no room. Only built-in types can roll it back. */
   full({ type }: GroupEngine): Objection {
     const bytesMax = this.#environment.groupBytesMax;
-    const reason = `the group would exceed ${bytesMax} bytes (userGroupBytesMax)`;
+    const reason = `${GROUP_FULL} ${bytesMax} bytes (userGroupBytesMax)`;
     return isBuiltIn(type) ? { cause: "invalid", reason } : { cause: "unavailable", reason, bytesMax };
   }
 
@@ -239,8 +240,7 @@ export class WriteGuard {
     const group = engine.id;
     for (const check of engine.isEmpty ? [] : this.#covering(engine.key)) {
       if (check.type.name !== engine.typeName) continue;
-      if (engine.hasUnknownType)
-        return { cause: "unavailable", reason: `the server has no code of type ${engine.typeName}` };
+      if (engine.hasUnknownType) return { cause: "unavailable", reason: `${UNKNOWN_TYPE} ${engine.typeName}` };
       const value = engine.value(check.type);
       for (const [key, before] of check.isKeyed ? Object.entries(value as object) : [["", value] as const]) {
         const objection = retried(() => this.#ask(check, { user, group, key, before, after: undefined }));

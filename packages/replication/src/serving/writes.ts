@@ -30,6 +30,16 @@ import { allows } from "../core/levels.ts";
 import type { WriteGuard } from "./write-guard.ts";
 import { shortenFrontier } from "./frontier.ts";
 import { type UserRate, userRate } from "./user-rates.ts";
+import {
+  CLOCK_AHEAD,
+  DELETED_ROOT,
+  DUPLICATE,
+  MISSING_ROOT,
+  TOO_MANY_ACTORS,
+  TOO_MANY_GROUPS,
+  UNKNOWN_TYPE,
+  WRONG_TYPE,
+} from "../client/common/refusal-reasons.ts";
 
 /** How far one message may move a group's epoch: a jump to the last one would end the group for good. */
 const EPOCH_STEP_MAX = 64;
@@ -44,7 +54,7 @@ const NO_EVENT: Dot = { actor: parseActor("0".repeat(32)), seq: 0 };
 
 type Objection = Pick<Refusal, "cause" | "reason" | "bytesMax"> & { readonly entry?: string | undefined };
 
-const ROOT_DELETED: Objection = { cause: "invalid", reason: "it is a subdocument of a deleted document" };
+const ROOT_DELETED: Objection = { cause: "invalid", reason: DELETED_ROOT };
 
 export interface ClientWritesEnvironment extends SyncParts {
   readonly confirmations: Confirmations;
@@ -164,25 +174,25 @@ export class ClientWrites {
   objection(group: Group | undefined, ref: GroupRef, run: Run): Objection | undefined {
     const { clockSkewMaxMs, actorsPerGroupMax } = this.#core.limits;
     if (group !== undefined && group.typeName !== ref.type)
-      return { cause: "invalid", reason: `it is of type ${group.typeName}, not ${ref.type}` };
+      return { cause: "invalid", reason: `${WRONG_TYPE} ${group.typeName}, not ${ref.type}` };
     const mistyped = this.#environment.guard.judgeType(ref.key, ref.type, group);
     if (mistyped !== undefined) return mistyped as Objection;
     const life = this.#lifeOf(group, ref);
     if (life < 0) return ROOT_DELETED;
-    if (life > 0) return { cause: "unavailable", reason: "it is a subdocument of a document that the server lacks" };
+    if (life > 0) return { cause: "unavailable", reason: MISSING_ROOT };
     // Without the code a malformed event would be passed on, and end the links between members.
     if (!this.#environment.isKnownType(ref.type)) return { cause: "unavailable", reason: unknownType(ref) };
     if (group?.vector.get(run.actor) === 0 && group.vector.size >= ACTORS_PART * actorsPerGroupMax) {
-      return { cause: "unavailable", reason: "it has too many actors (actorsPerGroupMax)" };
+      return { cause: "unavailable", reason: `${TOO_MANY_ACTORS} (actorsPerGroupMax)` };
     }
     // A released client would rebase a write that is `invalid` here, and give it a new id.
     if (group && new HeldWrites(group.vector).findOther(run.actor, group.vector.get(run.actor) + 1, run.lastSeq))
-      return { cause: "unavailable", reason: "the server has the same write under another actor" };
+      return { cause: "unavailable", reason: DUPLICATE };
     const time = run.timeOf(run.count - 1);
     if (time <= hybridTime(this.#core.wallNow() + clockSkewMaxMs)) return undefined;
     // Where the group's own clock is that far ahead, every writer has to follow it.
     if (time <= (group?.meta().time ?? 0) + run.count * CLOCK_STEPS_PER_MS) return undefined;
-    return { cause: "clock", reason: `the client's clock is over ${clockSkewMaxMs} ms ahead (clockSkewMaxMs)` };
+    return { cause: "clock", reason: `${CLOCK_AHEAD} ${clockSkewMaxMs} ms ahead (clockSkewMaxMs)` };
   }
 
   /**
@@ -315,7 +325,7 @@ export class ClientWrites {
       // The retries would use up the rate, which pauses the link and the deletions on it.
       takeNewGroup(rights, -1);
       reason = "has created many groups, and the server is short of memory";
-      deferCreation(guard, client, unknown, `this account ${reason}`);
+      deferCreation(guard, client, unknown, `${TOO_MANY_GROUPS}, and the server is short of memory`);
     }
     const message = `user ${JSON.stringify(client.user)} ${reason}; the writes wait on the client`;
     this.#environment.notice("LIMIT_EXCEEDED", message, client);
@@ -349,7 +359,7 @@ export function userOf({ login: { rights } }: Client, key: string, needed: Level
 }
 
 function unknownType({ type }: GroupRef): string {
-  return `the server has no code of type ${type}; add it to its option types`;
+  return `${UNKNOWN_TYPE} ${type}; add it to its option types`;
 }
 
 /** What a client claims to know, without the events that are not known here. */

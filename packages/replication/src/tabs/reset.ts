@@ -6,7 +6,7 @@ import { type Dot, VersionVector } from "@coppice/crdt";
 import { asProvisional } from "../client/rebase/provisional-engine.ts";
 import type { ProvisionalWrites } from "../client/rebase/provisional-writes.ts";
 import type { Rebase } from "../client/rebase/rebase.ts";
-import { DEPENDS, type StoredWrite, setAsideWrite } from "../client/rebase/set-aside-writes.ts";
+import { type StoredWrite, setAsideWrite } from "../client/rebase/set-aside-writes.ts";
 import type { WriteNote } from "../client/rebase/write-note.ts";
 import { HeldWrites, holdsNumber, writeNumber } from "../client/common/write-ids.ts";
 import type { Group } from "../core/directory/group.ts";
@@ -16,6 +16,7 @@ import type { StateTransfer } from "../core/group/changes.ts";
 import { isRestoredEpoch } from "../core/group/restored-epoch.ts";
 import { type Update, unpack } from "./messages.ts";
 import { renamed } from "./released-renames.ts";
+import { DEPENDS, GIVEN_UP } from "../client/common/refusal-reasons.ts";
 
 /** A tab's copy when a reset arrives. */
 export interface FormerCopy {
@@ -208,7 +209,6 @@ export class Reset {
     if (engine === undefined) return [];
     if (this.rebase !== undefined)
       return this.rebase.aside.map(({ event }) => setAsideWrite(engine.type, event, DEPENDS));
-    const cause = "its group was deleted or replaced, or the user may not write to it";
-    return this.givenUp.map((event) => setAsideWrite(engine.type, event, cause));
+    return this.givenUp.map((event) => setAsideWrite(engine.type, event, GIVEN_UP));
   }
 }

@@ -794,7 +794,7 @@ export class ServerLink implements CoreRole {
     const server = this.#server;
     if (server === undefined || this.credentials.status !== "accepted") return;
     this.#closed.tick(server);
-    this.answers.tick(server);
+    this.answers.tick(server, now);
     if (server.unanswered.size === 0) this.#reselect = undefined;
     else if ((this.#reselect ??= new Backoff(heartbeatMs, now)).take(now)) this.#core.selection.tick();
     if (!server.isReceiving(now)) this.writes.retry(server, now, (key) => this.#isAnswered(key));

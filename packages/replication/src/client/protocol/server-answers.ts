@@ -9,6 +9,9 @@ import type { Peer } from "../../core/peers/peer.ts";
 import { encodeMessage } from "../../core/wire/message-codec.ts";
 import type { Level } from "../../core/wire/messages.ts";
 
+/** A server sends nothing while `decide` fails, so only the time tells. */
+const OVERDUE_MS = 10_000;
+
 interface Verdict {
   /** Whether the level still refuses something. The writes may have been confirmed meanwhile, or be another user's. */
   refuses(): boolean;
@@ -29,6 +32,8 @@ export class ServerAnswers {
   readonly #postponed = new Map<string, Postponed>();
   /** The groups since whose selection no write of another group was confirmed. */
   #current = new Set<string>();
+  /** Since when each selection has been without an answer, on a link that was free to carry one. */
+  #silentSince = new Map<string, number>();
 
   /** See `Access.isUnconditional`. */
   isUnconditional(key: string): boolean {
@@ -41,6 +46,10 @@ export class ServerAnswers {
 
   get hasPostponed(): boolean {
     return this.#postponed.size > 0;
+  }
+
+  isOverdue(key: string, now: number): boolean {
+    return !this.levels.has(key) && !this.isPostponed(key) && now - (this.#silentSince.get(key) ?? now) >= OVERDUE_MS;
   }
 
   isCurrent(key: string): boolean {
@@ -63,6 +72,7 @@ export class ServerAnswers {
     const keys = [...this.levels.keys(), ...this.#postponed.keys()];
     for (const key of keys) this.delete(key);
     this.#current = new Set(selected);
+    this.#silentSince.clear();
     return keys;
   }
 
@@ -106,7 +116,9 @@ export class ServerAnswers {
   }
 
   /** Repeats the questions that may be lost. */
-  tick(server: Peer): void {
+  tick(server: Peer, now: number): void {
+    const silent = server.isBlocked || server.isReceiving(now) ? [] : [...server.unanswered];
+    this.#silentSince = new Map(silent.map((key) => [key, this.#silentSince.get(key) ?? now]));
     for (const [key, level] of this.levels) if (level === "unavailable") server.unanswered.add(key);
     if (server.isBlocked) return;
     for (const [key, { phase }] of this.#postponed) if (phase === "deselecting") reselect(server, key);

@@ -9,6 +9,7 @@ import { hasNumber, holdsNumber } from "../common/write-ids.ts";
 import type { WriteNotes } from "./write-notes.ts";
 import type { SetAsideStates } from "./set-aside-states.ts";
 import { type DeletedState, WHOLE_GROUP, type WriteNote } from "./write-note.ts";
+import { GROUP_GONE } from "../common/refusal-reasons.ts";
 
 /**
  * Call before a client or guest deletes a group, and with it the parts that it holds. A move out of it may carry what any other
@@ -34,9 +35,7 @@ export function isOwed({ engine, hasJournalTail }: Group, number: number): boole
 
 /** Call before the deletion, so that the note is in its commit. The state is in no list until it is set aside. */
 export function keepDeleted(notes: WriteNotes, group: Group, engine: GroupEngine, isShared: boolean): void {
-  const writes = eventsOfAll(engine.ownRuns()).map((event) =>
-    setAsideWrite(engine.type, event, "the group was deleted or restored"),
-  );
+  const writes = eventsOfAll(engine.ownRuns()).map((event) => setAsideWrite(engine.type, event, GROUP_GONE));
   if (writes.length === 0) return;
   const state = stateToKeep(engine);
   const deleted = { ...state, vector: [...state.vector], body: toBase64(state.body), writes, isShared };

@@ -17,9 +17,10 @@ import { endParts } from "./deleted-writes.ts";
 import { ProvisionalEngine, type ProvisionalEnvironment, asProvisional } from "./provisional-engine.ts";
 import type { Rebase } from "./rebase.ts";
 import { SetAsideStates } from "./set-aside-states.ts";
-import { type SetAsideWrite, setAsideWrite } from "./set-aside-writes.ts";
+import { type StoredWrite, setAsideWrite } from "./set-aside-writes.ts";
 import { WriteNotes } from "./write-notes.ts";
 import { WriteSequence } from "./write-sequence.ts";
+import { GROUP_GONE } from "../common/refusal-reasons.ts";
 
 /** What takes the place of a group's state. */
 export interface Replacement {
@@ -32,7 +33,7 @@ export interface Replacement {
   /** Whether the former state is kept, as that of a superseded epoch is. */
   readonly movesAside: boolean;
   /** The writes for which it is kept. */
-  readonly writes?: readonly SetAsideWrite[] | undefined;
+  readonly writes?: readonly StoredWrite[] | undefined;
   /** Whether an open document stays the same object, and holds what it has beyond the new state. Undefined: only a reader's tab does. */
   readonly keepsEdits?: boolean | undefined;
   readonly tellsWatchers: boolean;
@@ -105,7 +106,7 @@ export class ProvisionalWrites implements Provisional {
     const held = kept && new HeldWrites(kept);
     const writes = eventsOfAll(runs)
       .filter((event) => !held?.find(event))
-      .map((event) => setAsideWrite(engine.type, event, "the group was deleted or restored"));
+      .map((event) => setAsideWrite(engine.type, event, GROUP_GONE));
     this.setAside.keep(stateToKeep(engine), writes);
     // A tab may pass these writes to a later leader, and must not list them again.
     const listed = [...new Map(runs.map(({ actor, lastSeq }) => [actor, lastSeq]))];

@@ -5,7 +5,7 @@ import type { Run } from "../../core/events/run.ts";
 import { Corrections } from "./corrections.ts";
 import { makePatch } from "./state-patches.ts";
 import type { Rebase } from "./rebase.ts";
-import { type SetAsideWrite, roundNote } from "./set-aside-writes.ts";
+import { type StoredWrite, roundNote } from "./set-aside-writes.ts";
 import { HeldWrites } from "../common/write-ids.ts";
 import type { CommitPipeline } from "../../core/lifecycle/commit-pipeline.ts";
 
@@ -32,7 +32,7 @@ export class SetAsideStates {
     this.#pipeline = pipeline;
   }
 
-  keep(state: State, writes: readonly SetAsideWrite[]): void {
+  keep(state: State, writes: readonly StoredWrite[]): void {
     // This may give the state another serial.
     this.#pipeline.supersede(state);
     if (writes.length > 0) this.#pipeline.note(roundNote(state, state.serial, writes));
@@ -42,7 +42,7 @@ export class SetAsideStates {
   keepRound(
     { key, type }: { readonly key: string; readonly type: AnyCrdtType },
     former: GroupSnapshot,
-    writes: readonly SetAsideWrite[],
+    writes: readonly StoredWrite[],
     rebase: Rebase | undefined,
     serial: number,
   ): void {
@@ -65,7 +65,7 @@ export class SetAsideStates {
   #keepState(
     key: string,
     whole: State,
-    writes: readonly SetAsideWrite[],
+    writes: readonly StoredWrite[],
     rebase: Rebase | undefined,
   ): Omit<State, "body"> {
     const mayPatch =

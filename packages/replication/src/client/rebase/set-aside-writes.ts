@@ -7,6 +7,7 @@ import type { GroupNote, SupersededState } from "@coppice/storage";
 import { encodeJson } from "../../bytes.ts";
 import type { RunEvent } from "../../core/events/run-parts.ts";
 import { writeNumber } from "../common/write-ids.ts";
+import { type RefusalCode, codeOfReason } from "../common/refusal-reasons.ts";
 
 /** A write of a client that will not be sent. */
 export interface SetAsideWrite {
@@ -18,16 +19,17 @@ export interface SetAsideWrite {
   readonly keys: readonly string[];
   /** The reason that a check has given, or another cause. */
   readonly reason: string;
+  /** The kind of that reason. Every write that a node lists has it. */
+  readonly code?: RefusalCode;
   /** True if the server has since accepted other values from this device for all that the write had assigned. */
   readonly isCorrected?: boolean;
 }
 
-export interface StoredWrite extends SetAsideWrite {
+/** It has no code, which follows from the reason. */
+export interface StoredWrite extends Omit<SetAsideWrite, "code"> {
   /** In place of keys, which must not be stored in plain text: the encrypted event. A checkpoint may have replaced it in the state. */
   readonly box?: (Stamp & { readonly delta: string }) | undefined;
 }
-
-export const DEPENDS = "it depends on a write that does not count";
 
 export function setAsideWrite(type: AnyCrdtType, event: RunEvent, reason: string): StoredWrite {
   const { actor, seq, time, delta } = event;
@@ -36,9 +38,10 @@ export function setAsideWrite(type: AnyCrdtType, event: RunEvent, reason: string
   return { id: `${actorNode(actor)}:${writeNumber(event)}`, time: unixMs(time), keys, reason, box };
 }
 
-/** Adds the keys of an encrypted write, if `type` can decrypt it. */
+/** Adds the code, and the keys of an encrypted write, if `type` can decrypt it. */
 export function openWrite({ box, ...write }: StoredWrite, type: AnyCrdtType | undefined): SetAsideWrite {
-  return { ...write, keys: (box && type && rebaserOf(type)?.keysInBox?.(box)) ?? write.keys };
+  const keys = (box && type && rebaserOf(type)?.keysInBox?.(box)) ?? write.keys;
+  return { ...write, keys, code: codeOfReason(write.reason) ?? "check" };
 }
 
 type StateName = Pick<SupersededState, "id" | "epoch" | "serial">;
@@ -47,6 +50,6 @@ export function roundPrefix({ epoch, serial = 0 }: StateName): string {
   return `a${epoch}.${serial}.`;
 }
 
-export function roundNote(state: StateName, round: number | undefined, writes: readonly SetAsideWrite[]): GroupNote {
+export function roundNote(state: StateName, round: number | undefined, writes: readonly StoredWrite[]): GroupNote {
   return { id: state.id, name: roundPrefix(state) + (round ?? 0), bytes: encodeJson(writes) };
 }

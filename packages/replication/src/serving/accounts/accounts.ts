@@ -28,6 +28,7 @@ import { TimeShares } from "./time-shares.ts";
 import { UsageReviews, type UsageReviewsEnvironment } from "./usage-reviews.ts";
 import { EXPANSION_MAX, deltaMemory, isAutomerge, isYjs } from "./write-memory.ts";
 import { yjsMemory } from "../../heap/yjs-memory.ts";
+import { OVER_BUDGET, SHORT_OF_MEMORY, TOO_COMPLEX, TOO_MANY_PARTS } from "../../client/common/refusal-reasons.ts";
 
 const GROUPS_MAX = 250_000;
 const CONNECTIONS_MAX = 5000;
@@ -54,10 +55,10 @@ const NOTICE_MS = 10_000;
 const NO_MEMORY: Lack = {
   isMemoryShort: true,
   cause: "unavailable",
-  reason: "the server is short of memory; delete data or try again later",
+  reason: `${SHORT_OF_MEMORY}; delete data or try again later`,
 };
 
-const TOO_MANY: Objection = { cause: "unavailable", reason: "the writes have too many parts for the server's memory" };
+const TOO_MANY: Objection = { cause: "unavailable", reason: TOO_MANY_PARTS };
 
 const MEMORY_OF = {
   yjs: yjsMemory,
@@ -253,7 +254,7 @@ export class Accounts implements Budgets {
     if (lack() === undefined) return undefined;
     // The write is larger than its route has expected. The review serves the next attempt.
     if (!this.#reviews.isRecent(account)) void this.review(user, bytes, () => [engine.key]);
-    const reason = `the account would exceed its budget of ${lack()}; delete data to make room${hint(account)}`;
+    const reason = `${OVER_BUDGET} of ${lack()}; delete data to make room${hint(account)}`;
     // A write that waited would hold up the deletions behind it. Only built-in types can set it aside.
     if (isBuiltIn(engine.type)) return { cause: "invalid", reason };
     const bytesMax = Math.floor(engine.bytes + this.#bytesMax(user) - account.bytes);
@@ -508,7 +509,7 @@ function weight(typeName: string, bytes: Uint8Array, memoryOf: (bytes: Uint8Arra
 function tooComplex(isFinal: boolean): Lack {
   return {
     cause: isFinal ? "invalid" : "unavailable",
-    reason: "the write has too many parts for the server's memory; divide it",
+    reason: `${TOO_COMPLEX}; divide it`,
   };
 }
 

@@ -9,9 +9,6 @@ import type { State } from "../../../core/wire/messages.ts";
 import type { NotesOfGroup } from "../../rebase/write-notes.ts";
 import { confirmedVector } from "./confirmed-runs.ts";
 
-export const CLASH =
-  "the document already existed, and these edits of its initial content cannot be merged without a loss";
-
 export function isBlind({ engine, isEmpty }: Group, notes: NotesOfGroup): boolean {
   if (engine?.isDocument !== true || isEmpty) return false;
   return [...notes.values()].some((note) => note.isBlind) && confirmedVector(engine).total() === 0;

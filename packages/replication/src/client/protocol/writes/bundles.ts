@@ -11,10 +11,11 @@ import { isOwed } from "../../rebase/deleted-writes.ts";
 import { messageHeadBytes } from "../../rebase/message-sizes.ts";
 import { NO_EVENT, type Part, type WriteNote } from "../../rebase/write-note.ts";
 import type { ClientCore } from "../client-core.ts";
+import { NOT_SERVED, PART_GONE } from "../../common/refusal-reasons.ts";
 
 /** For so many comparison intervals, five minutes by default, a transaction waits for a group that the server does not take. */
 const OBSTACLE_INTERVALS = 60;
-const GONE: WriteNote = { omit: "aside", reason: "a group of its transaction was deleted or restored" };
+const GONE: WriteNote = { omit: "aside", reason: PART_GONE };
 
 /** The runs of one message, in order, and their groups. */
 export type Bundle = Map<Run, Group>;
@@ -82,7 +83,7 @@ export class Bundles {
   onAccess(key: string, answer: AccessAnswer): void {
     if (answer === "full") this.#unselected.add(key);
     else this.#unselected.delete(key);
-    if (answer === "unavailable") this.obstruct(key, "the server does not serve a group of its transaction");
+    if (answer === "unavailable") this.obstruct(key, `${NOT_SERVED} a group of its transaction`);
   }
 
   obstruct(key: string, reason: string): void {

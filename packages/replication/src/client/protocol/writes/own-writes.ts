@@ -27,7 +27,7 @@ import {
 import { Backoff } from "../backoff.ts";
 import { hasOriginals, isSameGroup, kindOf, rebasedActors } from "./answer-facts.ts";
 import { Authors } from "./authors.ts";
-import { CLASH, clashesWith, isBlind } from "./blind-documents.ts";
+import { clashesWith, isBlind } from "./blind-documents.ts";
 import { confirmedVector, followsMissing } from "./confirmed-runs.ts";
 import { fitsNow, isWorthMerging } from "./condensed-documents.ts";
 import { Sender } from "./sender.ts";
@@ -52,6 +52,7 @@ import { SentEvents } from "./sent-events.ts";
 import type { ServerClock } from "../server-clock.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import { Uploads } from "./uploads.ts";
+import { CLASH, MOVE_FAILED, NOT_SERVED, ROOT_GONE, UNDECIDED } from "../../common/refusal-reasons.ts";
 
 export interface OwnWritesEnvironment extends SyncParts {
   readonly table: GroupTable;
@@ -316,6 +317,17 @@ export class OwnWrites {
     return reason && this.#reported.has(group.engine?.ownRuns()[0] as Run) && reason;
   }
 
+  /** For the save state: why the server does not take what a group owes. A failure of `decide` shows only as silence. */
+  serverObstacleOf(group: Group): string | undefined {
+    const { answers } = this.#link;
+    if (answers.levels.get(group.key) === "unavailable")
+      return `${NOT_SERVED} the group: it does not replicate it, or this client holds too many (clientSelectionsMax)`;
+    if (this.#link.isLoggedIn() && answers.isOverdue(group.key, this.#core.now()))
+      return `${UNDECIDED}: decide fails, or does not answer`;
+    const reason = this.obstacleOf(group);
+    return reason && reason !== NEEDS_KEYS ? reason : undefined;
+  }
+
   #factsOf(group: Group, answer?: Facts["answer"]): Facts {
     const { key, engine } = group;
     const { plan, copied } = this.records.of(group);
@@ -407,7 +419,7 @@ export class OwnWrites {
       return false;
     if (group.isLoading) this.#core.load(group, () => this.#setAsideIfRootless(group, replaced));
     if (!this.owes(group)) return false;
-    this.#replace(group, { ...refOf(group), epoch: 0 }, undefined, undefined, "its root was not created again");
+    this.#replace(group, { ...refOf(group), epoch: 0 }, undefined, undefined, ROOT_GONE);
     return true;
   }
 
@@ -782,7 +794,7 @@ export class OwnWrites {
       // Nothing is rolled back if a guest has deleted a group that the server never had.
       owes: this.owes(group) && !(ref.epoch === 0 && group.phase === "deleted" && this.authors.isGuest(group)),
       isLacking: this.isLacking(group),
-      cause: this.uploads.bundles.fateOf(group) === "fails" ? "a move out of it does not count" : cause,
+      cause: this.uploads.bundles.fateOf(group) === "fails" ? MOVE_FAILED : cause,
     };
     // Documents and encrypted groups have no checks, so their backlogs meet no series of refusals.
     const isPlain = group.engine?.type.settle === undefined;

@@ -7,6 +7,7 @@ import { asProvisional } from "../../rebase/provisional-engine.ts";
 import type { Omitted, Rebase } from "../../rebase/rebase.ts";
 import { HeldWrites } from "../../common/write-ids.ts";
 import type { Plan } from "./group-writes.ts";
+import { ACCESS_LEVEL, OTHER_TYPE } from "../../common/refusal-reasons.ts";
 
 /** What takes the place of a group's state, and why. */
 export interface Replacing {
@@ -112,7 +113,7 @@ function losesContent(
 function obstacleOf({ group, ref, cause, level }: Situation): string {
   if (cause !== undefined) return cause;
   const isConflict = ref.epoch === group.epoch && ref.type !== group.typeName;
-  return isConflict ? `the group is of type ${ref.type} there` : `the access level is "${level}"`;
+  return isConflict ? `${OTHER_TYPE} ${ref.type} there` : `${ACCESS_LEVEL} "${level}"`;
 }
 
 /**

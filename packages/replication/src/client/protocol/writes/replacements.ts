@@ -3,7 +3,7 @@ import { type Dot, VersionVector, actorNode, unixMs } from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../../../core/directory/group.ts";
 import type { Omitted } from "../../rebase/rebase.ts";
-import { DEPENDS, type StoredWrite, setAsideWrite } from "../../rebase/set-aside-writes.ts";
+import { type StoredWrite, setAsideWrite } from "../../rebase/set-aside-writes.ts";
 import { holdsNumber, writeNumber } from "../../common/write-ids.ts";
 import type { OwnLevels } from "../../../core/own-levels.ts";
 import type { AwaitedWrites } from "./awaited-writes.ts";
@@ -14,6 +14,7 @@ import { type DeletedState, NO_EVENT, type Part, type WriteNote } from "../../re
 import type { ClientCore } from "../client-core.ts";
 import type { OwnEpochs } from "./own-epochs.ts";
 import { type Replacing, type Ruling, type Situation, rule, unconfirmed } from "./replacement-rules.ts";
+import { DEPENDS, OTHER_USER, OVERSIZED } from "../../common/refusal-reasons.ts";
 
 const REASONS_MAX = 20;
 
@@ -190,10 +191,10 @@ export class Replacements {
   }
 
   #causeOf(group: Group, event: Omitted["event"]): string {
-    if (this.#environment.isForeign(group, event)) return "another user has written it";
+    if (this.#environment.isForeign(group, event)) return OTHER_USER;
     const isTooLarge =
       group.engine && !fitsMessage(group.engine, event, this.#core.peers.of(group)[0]?.sentBytesMax ?? Infinity);
-    return isTooLarge ? "it is larger than the server accepts" : `${DEPENDS}, or cannot be rebased safely`;
+    return isTooLarge ? OVERSIZED : `${DEPENDS}, or cannot be rebased safely`;
   }
 
   /** The other parts of the write's transaction are omitted with it. */
