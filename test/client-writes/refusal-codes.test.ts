@@ -11,7 +11,7 @@ import {
   lwwRegister,
   saveState,
 } from "coppice";
-import { attachmentTypes } from "coppice/attachments";
+import { attachmentTypes, openAttachments } from "coppice/attachments";
 import { sharedTabs } from "coppice/tabs";
 import { SimulatedDisk } from "coppice/testing";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -69,6 +69,30 @@ describe.each(["client", "tab"])("a %s", { tags: "deep" }, (kind) => {
     await write(node, ["public", "a"]);
     await connect();
     await expect.poll(() => codesOf(node), SOON).toEqual(["check", "too-large", "budget", "forbidden"]);
+  });
+
+  test.for([
+    ["the budget", "own"],
+    ["the level read", "public"],
+    ["the level none", "secret"],
+  ] as const)("counts a file once that %s refuses", async ([, domain]) => {
+    const { node, state, connect } = await setUp({}, { budget: { bytesMax: 300_000 } });
+    using files = await openAttachments(node, [domain, "photos"]);
+    const put = () => files.put(new Blob([new Uint8Array(1_000_000)]));
+    const [{ id }] = [await put(), await put()];
+    await connect();
+    await expect.poll(state, SOON).toMatchObject({ status: "saved on the server", setAside: 2 });
+    expect((await node.superseded()).length).toBeGreaterThan(5);
+    for (const below of [[id], [id, 2]]) expect(state([domain, "photos", ...below]).setAside).toBe(1);
+  });
+
+  test("counts the states of other ids one by one, also if they look like parts", async () => {
+    const { node, state, connect } = await setUp({});
+    const id = crypto.randomUUID();
+    for (const last of [0, 1, "manifest"]) await write(node, ["public", id, last]);
+    await write(node, ["public", "other", "index"]);
+    await connect();
+    await expect.poll(state, SOON).toMatchObject({ status: "saved on the server", setAside: 4 });
   });
 
   test("has an obstacle for a group above clientSelectionsMax", async () => {

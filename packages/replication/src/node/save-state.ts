@@ -1,11 +1,13 @@
 // How far the writes of a node have come, for a page to show.
 import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
+import type { Groups } from "../core/directory/group-directory.ts";
 import { selectionOf } from "../core/directory/selections.ts";
 import { checkFunction } from "../error.ts";
 import { type Layered, isLayered } from "../replica/layer.ts";
 import { Replica } from "../replica/replica.ts";
 import { type BaseNode, openRole } from "./base-node.ts";
 import type { Role, SaveFacts } from "./role.ts";
+import { countSetAside } from "./set-aside-count.ts";
 import { saveFacts } from "./unsent-groups.ts";
 import { type RefusalCode, codeOfReason } from "../client/common/refusal-reasons.ts";
 
@@ -23,8 +25,8 @@ export interface SaveState {
   /** Whether a write may be on this device only. */
   readonly hasUnsent: boolean;
   /**
-   * The number of states in `node.superseded()` with writes that will not be sent. They affect neither `status` nor
-   * `hasUnsent`. `node.removeSuperseded` dismisses one.
+   * The number of states in `node.superseded()` with writes that will not be sent. All states of an attachment count as one.
+   * They affect neither `status` nor `hasUnsent`. `node.removeSuperseded` dismisses one.
    */
   readonly setAside: number;
   /** The reason, while the server cannot take an unsent write, as for a document above a budget. Otherwise absent. */
@@ -65,7 +67,7 @@ export function saveState(of: BaseNode | Replica<unknown, unknown> | Layered, be
   const covers = (key: string): boolean => isOwn(key) && key.startsWith(within);
   let state: SaveState | undefined;
   const getSnapshot = (): SaveState => {
-    const next = stateOf(saveFacts(role), covers);
+    const next = stateOf(saveFacts(role), covers, role.driver.core.groups);
     return state !== undefined && JSON.stringify(state) === JSON.stringify(next) ? state : (state = next);
   };
   const subscribe = (fn: () => void): (() => void) => {
@@ -94,12 +96,13 @@ function scopeOf(of: BaseNode | Replica<unknown, unknown> | Layered): [Role, (ke
 function stateOf(
   { isOnline, hasFailed, unsent, unstored, setAside = [], obstacles }: SaveFacts,
   covers: (key: string) => boolean,
+  groups: Groups,
 ): SaveState {
   const obstacle = obstacles?.find(([key]) => covers(key))?.[1];
   const rest = {
     isOnline,
     hasUnsent: unsent.some(covers),
-    setAside: setAside.filter(covers).length,
+    setAside: countSetAside(setAside, covers, groups),
     ...(obstacle && { obstacle, obstacleCode: codeOfReason(obstacle) ?? "other" }),
   };
   if (hasFailed) return { status: "not saved", ...rest };
