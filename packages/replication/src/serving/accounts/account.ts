@@ -60,17 +60,6 @@ export class Account {
     this.unsaved.set(key, this.unsaved.get(key) ?? 0);
   }
 
-  /** The groups with the largest shares. */
-  largest(count: number): [key: string, bytes: number][] {
-    const found: [string, number][] = [];
-    for (const share of this.shares) {
-      if (share[0].startsWith(" ") || share[1] <= (found[count - 1]?.[1] ?? 0)) continue;
-      found.splice(found.findLastIndex(([, bytes]) => bytes >= share[1]) + 1, 0, share);
-      found.splice(count);
-    }
-    return found;
-  }
-
   #set(key: string, bytes: number): void {
     const former = this.shares.get(key) ?? 0;
     if (bytes > 0) this.shares.set(key, bytes);

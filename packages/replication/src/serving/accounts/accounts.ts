@@ -1,6 +1,5 @@
 // Keeps the usage of each account, and holds it to its budget.
 import { type IdRange, onlyRemoves, rebaserOf } from "@coppice/crdt";
-import { decodeGroupKey, formatGroupId } from "@coppice/storage";
 import type { AccessControl } from "../../access/access-control.ts";
 import { eventsOf } from "../../core/events/run-parts.ts";
 import type { Run } from "../../core/events/run.ts";
@@ -20,6 +19,7 @@ import { findRemains, growthOf, idsOfEvent, idsOfRun, idsOfUpdate, showsAuthors 
 import { automergeMemory } from "./automerge-memory.ts";
 import { type Room, room } from "../../heap/room.ts";
 import { Imports } from "./imports.ts";
+import { type LargeShare, hint, largestShares } from "./largest-shares.ts";
 import { Ledger } from "./ledger.ts";
 import { LinkMemory, encodedBytes } from "./link-memory.ts";
 import { MemoryGuard } from "./memory-guard.ts";
@@ -49,8 +49,6 @@ const SIFT_RANGES = 256;
 const SIFT_BYTES_PER_RANGE = 1024;
 /** An authorship with more ranges is dropped. */
 const RANGES_MAX = 65_536;
-const NAMED_GROUPS = 3;
-const HINT_LENGTH_MAX = 300;
 const NOTICE_MS = 10_000;
 const NO_MEMORY: Lack = {
   isMemoryShort: true,
@@ -77,7 +75,7 @@ export interface AccountsEnvironment {
 interface Usage extends Pick<Account, "bytes" | "groups" | "connections" | "watchers"> {
   readonly user: string;
   readonly keptBytes: number;
-  readonly largest: readonly { readonly group: string; readonly bytes: number; readonly keys: readonly string[] }[];
+  readonly largest: readonly LargeShare[];
 }
 
 /** A user's share of a group grows with each write, and a review reduces it to what is left of them; see {@link weight} for Automerge. */
@@ -254,7 +252,7 @@ export class Accounts implements Budgets {
     if (lack() === undefined) return undefined;
     // The write is larger than its route has expected. The review serves the next attempt.
     if (!this.#reviews.isRecent(account)) void this.review(user, bytes, () => [engine.key]);
-    const reason = `${OVER_BUDGET} of ${lack()}; delete data to make room${hint(account)}`;
+    const reason = `${OVER_BUDGET} of ${lack()}; delete data to make room${hint(account, this.#driver.core.groups)}`;
     // A write that waited would hold up the deletions behind it. Only built-in types can set it aside.
     if (isBuiltIn(engine.type)) return { cause: "invalid", reason };
     const bytesMax = Math.floor(engine.bytes + this.#bytesMax(user) - account.bytes);
@@ -450,9 +448,7 @@ export class Accounts implements Budgets {
     await this.#reports.reviewAll(listed);
     return listed.sort(byBytes).map((account) => {
       const { id, bytes, groups, connections, watchers } = account;
-      const largest = account
-        .largest(groupsListed)
-        .map(([key, share]) => ({ group: nameOf(key), bytes: share, keys: account.largestKeys.get(key) ?? [] }));
+      const largest = largestShares(account, groupsListed, this.#driver.core.groups);
       const keptBytes = account.keptBytes(this.#driver.options.now());
       return { user: id, bytes, groups, connections, watchers, keptBytes, largest };
     });
@@ -519,21 +515,6 @@ function groupsMax({ budget }: User): number {
 
 function byBytes(a: Account, b: Account): number {
   return b.bytes - a.bytes;
-}
-
-function nameOf(key: string): string {
-  return formatGroupId(decodeGroupKey(key));
-}
-
-/** For a user who sees only the refusal, as in a client. */
-function hint(account: Account): string {
-  const groups = account.largest(NAMED_GROUPS).filter(([, bytes]) => bytes > GROUP_BYTES);
-  if (groups.length === 0) return "";
-  return `. It has the most in ${groups
-    .map(([key]) => nameOf(key))
-    .join(", ")
-    .slice(0, HINT_LENGTH_MAX)
-    .toWellFormed()}`;
 }
 
 /** Undefined for a node without users. */
