@@ -150,6 +150,7 @@ const THROWING: Calls = {
   "UpgradeOptions upgrade": (odd) => http.webSocketClients().upgrade(odd, odd, odd, odd),
   "JwtOptions jwt": (odd) => http.jwt(odd),
   "AttachOptions attach": (odd) => http.webSocketClients().attach(createServer(), odd),
+  "AccountOptions mountAccount": (odd) => http.mountAccount(createServer(), plus(odd, { node })),
   "DashboardOptions mountDashboard": (odd) =>
     http.mountDashboard(createServer(), plus(odd, { node, token: "a".repeat(16) })),
   "PageOptions connectPage": (odd) =>

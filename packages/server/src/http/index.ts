@@ -17,6 +17,7 @@ export { type NewToken, type TokenRequest, TokenStore } from "../auth/token-stor
 export type { GatewayDomain } from "./groups/domains.ts";
 export { type ClientGatewayOptions, Gateway, type GatewayOptions, startGateway } from "./gateway.ts";
 export { type VitePlugin, type ViteServer, hideFromVite } from "./hide-from-vite.ts";
+export { type AccountOptions, type MountedAccount, mountAccount } from "./mount-account.ts";
 export { type DashboardOptions, type MountedDashboard, mountDashboard } from "./mount-dashboard.ts";
 export type { TlsOptions } from "./server/app.ts";
 export type { HttpLimits } from "./server/limits.ts";
