@@ -1,6 +1,6 @@
 import { createClient, lwwMap, memoryStorage } from "coppice";
 import { defineTable, unchecked } from "coppice/collections";
-import { useClient, useGroup, useTable } from "coppice/react";
+import { useAttachments, useClient, useGroup, useTable } from "coppice/react";
 import { createElement } from "react";
 import { renderToString } from "react-dom/server";
 import { expect, test, vi } from "vitest";
@@ -10,7 +10,9 @@ test("rendering on the server opens nothing", async () => {
   const [start, open] = [vi.fn<() => Promise<typeof node>>(() => Promise.resolve(node)), vi.spyOn(node, "open")];
   const tasks = defineTable({ name: "tasks", key: "id", schema: unchecked<{ id: string }>() });
   const Page = () =>
-    (useClient(start, []) ?? useTable(node, tasks) ?? useGroup(node, "a", lwwMap())) ? "open" : "closed";
+    (useClient(start, []) ?? useTable(node, tasks) ?? useGroup(node, "a", lwwMap()) ?? useAttachments(node, ["files"]))
+      ? "open"
+      : "closed";
   expect(renderToString(createElement(Page))).toBe("closed");
   await node.sync();
   expect([start.mock.calls, open.mock.calls]).toEqual([[], []]);

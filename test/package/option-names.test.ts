@@ -13,7 +13,7 @@ import { libp2pTransport, pairing } from "coppice/libp2p";
 import { overLibp2p } from "coppice/libp2p-own";
 import { lmdbStorage } from "coppice/lmdb";
 import { postgresFleet, postgresStorage } from "coppice/postgres";
-import { useAttachment, useClient } from "coppice/react";
+import { useAttachment, useAttachments, useClient } from "coppice/react";
 import { openStorage } from "coppice/registry";
 import { changeFeed, removeFeed } from "coppice/feeds";
 import { startRelay } from "coppice/relay";
@@ -62,6 +62,7 @@ const THROWING: Calls = {
   "UseClientOptions useClient": (odd) => useClient(() => undefined, [], odd),
   "UseAttachmentOptions useAttachment": (odd) => useAttachment(files, ref, odd),
   "AttachmentsOptions openAttachments": (odd) => openAttachments(node, ["files"], odd),
+  "AttachmentsOptions useAttachments": (odd) => useAttachments(node, ["files"], odd),
   "PutOptions put": (odd) => files.put(new Blob([]), odd),
   "TransferOptions blob": (odd) => files.blob(ref, odd),
   "ReadOptions files.read": (odd) => first(files.read(ref, odd)),

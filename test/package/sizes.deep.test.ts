@@ -114,6 +114,7 @@ test("only a page that imports attachments loads them, although coppice/react ha
   const loads = async (program: string): Promise<boolean> =>
     (await bundlePage(program, project)).modules.some((id) => id.includes("/attachments/"));
   expect(await loads(TABS + use("useSaveState", "coppice/react"))).toBe(false);
+  expect(await loads(TABS + use("useAttachment", "coppice/react"))).toBe(false);
   expect(await loads(TABS + use("openAttachments", "coppice/attachments"))).toBe(true);
 });
 

@@ -5,3 +5,4 @@
  */
 export * from "@coppice/collections/react";
 export { type AttachmentState, type UseAttachmentOptions, useAttachment } from "./use-attachment.ts";
+export { useAttachments } from "./use-attachments.ts";
