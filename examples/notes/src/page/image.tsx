@@ -16,6 +16,11 @@ const PROBLEMS: Record<string, string> = {
   GROUP_DELETED: "was deleted",
 };
 
+const WAITS: Record<string, string> = {
+  offline: "Waiting for a connection",
+  missing: "Waiting for its author to upload it",
+};
+
 export function explain(name: string, error: unknown): string {
   const { code = "", message } = error as Error & { code?: string };
   return `“${name}” ${PROBLEMS[code] ?? `failed: ${message}`}.`;
@@ -56,7 +61,7 @@ function ImageView({ node }: NodeViewProps) {
 
 function Picture({ file }: { file: AttachmentRef }) {
   const files = useContext(Files);
-  const { url, progress, error } = useAttachment(files, file, { keep: true });
+  const { status, url, progress, error } = useAttachment(files, file, { keep: true });
   const upload = useUpload(files, file);
   const problem = error ?? upload.error;
   return (
@@ -65,7 +70,7 @@ function Picture({ file }: { file: AttachmentRef }) {
       {problem !== undefined ? (
         <Problem>{explain(file.name, problem)}</Problem>
       ) : url === undefined ? (
-        <Progress label="Downloading" value={progress} />
+        <Progress label={WAITS[status] ?? "Downloading"} value={progress} />
       ) : (
         upload.progress < 1 && <Progress label="Uploading" value={upload.progress} />
       )}

@@ -1,25 +1,15 @@
 // The area of the editor. It stores pasted and dropped images, offline too, and inserts their references.
 import { type Editor, EditorContent } from "@tiptap/react";
 import type { BaseNode } from "coppice";
-import { type Attachments, openAttachments } from "coppice/attachments";
-import { type DragEvent, type SyntheticEvent, useEffect, useState } from "react";
+import { useAttachments } from "coppice/react";
+import { type DragEvent, type SyntheticEvent, useState } from "react";
 import { type NoteRef, imagesId } from "../model.ts";
 import { Files, IMAGE_MEGABYTES_MAX, Progress, explain } from "./image.tsx";
 
 const IMAGE_TYPE = /^image\/(png|jpeg|gif|webp|avif)$/;
 
-function useFiles(node: BaseNode, note: NoteRef): Attachments | undefined {
-  const [files, setFiles] = useState<Attachments>();
-  useEffect(() => {
-    const opening = openAttachments(node, imagesId(note), { bytesMax: IMAGE_MEGABYTES_MAX * 1e6 });
-    opening.then(setFiles, console.warn);
-    return () => void opening.then((opened) => opened.close(), console.warn);
-  }, [node, note.owner, note.id]);
-  return files;
-}
-
 export function Paper({ node, note, editor }: { node: BaseNode; note: NoteRef; editor: Editor }) {
-  const files = useFiles(node, note);
+  const files = useAttachments(node, imagesId(note), { bytesMax: IMAGE_MEGABYTES_MAX * 1e6 });
   const [stored, setStored] = useState<number>();
   const [problem, setProblem] = useState<string>();
 
