@@ -17,7 +17,7 @@ export function countSetAside(
     if (file === undefined) others.push(key);
     else {
       files.add(encodeGroupId(file));
-      indexes.add(encodeGroupId([...file.slice(0, -1), "index"]));
+      indexes.add(encodeGroupId(file.slice(0, -1).concat("index")));
     }
   }
   // The entry of a file is refused with its parts.
