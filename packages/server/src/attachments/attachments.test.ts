@@ -232,7 +232,11 @@ describe("clients", { tags: "deep" }, () => {
     const hub = await server();
     const [ann, bob, file] = [await client("ann"), await client("bob"), fileOf(6 * PART + 10)];
     const ref = await ann.files.put(file);
-    await expect(ann.files.uploaded(ref)).rejects.toMatchObject({ code: "WRITE_REFUSED", message: /budget/ });
+    await expect(ann.files.uploaded(ref)).rejects.toMatchObject({
+      code: "WRITE_REFUSED",
+      message: /budget/,
+      refusal: "budget",
+    });
     await expect.poll(() => saveState(ann.node).getSnapshot().hasUnsent).toBe(false);
     expect([await ann.files.status(ref), await bob.files.status(ref)]).toEqual(["refused", "missing"]);
     expect([await states(ann.files), await same(ann.files.blob(ref), file)]).toEqual([["refused"], true]);
@@ -256,7 +260,7 @@ describe("clients", { tags: "deep" }, () => {
       await expect(ann.files.uploaded(ref)).rejects.toEqual(code("WRITE_REFUSED"));
       expect([await ann.files.status(ref), await same(ann.files.blob(ref), file)]).toEqual(["refused", true]);
       const [item] = await ann.files.list();
-      expect(item).toMatchObject({ id: ref.id, state: "refused" });
+      expect(item).toMatchObject({ ...ref, state: "refused", refusal: "forbidden" });
       await ann.files.delete(item as AttachmentRef);
       await expect(ann.files.put(file)).rejects.toEqual(code("FORBIDDEN"));
       expect([await ann.node.superseded(), hub.held()]).toEqual([[], 0]);
@@ -298,7 +302,7 @@ describe("clients", { tags: "deep" }, () => {
     const hub = await server();
     const [ann, bob] = [await client("ann"), await client("bob")];
     const ref = await ann.files.put(fileOf(3 * PART));
-    await expect.poll(() => saveState(ann.node).getSnapshot()).toMatchObject({ hasUnsent: false, setAside: 2 });
+    await expect.poll(() => saveState(ann.node).getSnapshot()).toMatchObject({ hasUnsent: false, setAside: 1 });
     await ann.files.delete(ref);
     expect([await states(ann.files), await ann.node.superseded()]).toEqual([["deleting"], []]);
     await expect.poll(() => states(bob.files)).toEqual(["deleting"]);

@@ -1,3 +1,5 @@
+import { type RefusalCode, ReplicationError } from "@coppice/replication";
+
 /** Codes of {@link AttachmentError}; `docs/reference/errors.md` has the remedy for each. */
 export type AttachmentErrorCode =
   | "ATTACHMENT_DAMAGED"
@@ -13,6 +15,18 @@ export class AttachmentError extends Error {
   constructor(code: AttachmentErrorCode, message: string) {
     super(message);
     this.code = code;
+  }
+}
+
+/** The `ReplicationError` with which `uploaded` rejects if the server has refused a file, or cannot take it at present. */
+export class UploadError extends ReplicationError {
+  /** The kind of the cause. */
+  readonly refusal: RefusalCode;
+
+  /** @internal */
+  constructor(code: "WRITE_REFUSED" | "NOT_REPLICATED", message: string, refusal: RefusalCode = "other") {
+    super(code, message);
+    this.refusal = refusal;
   }
 }
 

@@ -10,7 +10,7 @@ export {
   type ReadOptions,
   openAttachments,
 } from "./attachments.ts";
-export { AttachmentError, type AttachmentErrorCode } from "./error.ts";
+export { AttachmentError, type AttachmentErrorCode, UploadError } from "./error.ts";
 export { attachmentTypes } from "./file-groups.ts";
 export type { ListedAttachment } from "./file-index.ts";
 export { type AttachmentRef, isAttachmentRef } from "./reference.ts";

@@ -75,6 +75,7 @@ const WITH_SIGNAL: Record<string, Call> = {
     await files.blob(remote, options);
   },
   "files.evict": ({ files, kept }, options) => files.evict(kept, options),
+  "files.put": ({ files, file }, options) => files.put(file, options),
   "files.list": ({ files }, options) => files.list(options),
   "files.delete": ({ files, kept }, options) => files.delete(kept, options),
 };
@@ -87,8 +88,6 @@ const CALLS: Record<string, Call> = {
   superseded: ({ node }) => node.superseded(),
   "close of a handle and the node": ({ node, open }) => (open.close(), node.close()),
   openAttachments: ({ node }) => openAttachments(node, PREFIX),
-  // After an abort it still waits for the deletion of what it has stored.
-  "files.put": ({ files, file }) => files.put(file),
 };
 
 const refuse = (): Promise<never> => Promise.reject(new StorageError("FULL", "the disk is full"));

@@ -17,7 +17,7 @@ export class ReadWatch {
   readonly #store: WaitSource["saveState"];
   #wait: Wait = "loading";
   #isOnline = true;
-  /** On this connection. `status` fetches parts, so a file that was found is not asked about again. */
+  /** On this connection. `status` asks about every part, so a file that was found is not asked about again. */
   #question: "none" | "open" | "found" = "none";
   #connection = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
