@@ -53,10 +53,9 @@ export class Pins {
     await this.#add("pins", this.#pins, selection);
   }
 
-  /** A pin that selects nothing, and so costs a client's server nothing. It replaces an ordinary one. */
+  /** A pin that selects nothing, and so costs a client's server nothing. */
   async keep(id: GroupId): Promise<void> {
     await this.#add("kept", await this.kept(), selectionOf(id));
-    await this.unpin(id);
   }
 
   async unkeep(id: GroupId): Promise<void> {

@@ -37,23 +37,36 @@ export class FileCalls {
     await this.#role.deleteUnseen(id, typeName, epoch, signal);
   }
 
-  /** A member passes on what it keeps, so it selects that. A client passes on nothing. */
+  /**
+   * A member that selects passes on what it keeps, so it selects that. A client passes on nothing, and any other member only needs
+   * to know it if it gets the option `replicate`. The server of a fleet has no copies.
+   */
   async keep(file: GroupId): Promise<void> {
-    const { driver, pins } = this.#role;
-    if (driver.core.selection.isPartial) await (driver.isClient ? pins.keep(file) : pins.pin(file));
+    const { pins } = this.#role;
+    if (this.#role.lookUp !== undefined) return;
+    if (this.#selectsKept) await pins.pin(file).then(() => pins.unkeep(file));
+    else await pins.keep(file).then(() => this.#unpin(file));
   }
 
   async unkeep(file: GroupId): Promise<void> {
-    const { driver, pins } = this.#role;
-    if (driver.core.selection.isPartial) await Promise.all([pins.unkeep(file), pins.unpin(file)]);
+    if (this.#role.lookUp === undefined) await Promise.all([this.#role.pins.unkeep(file), this.#unpin(file)]);
   }
 
-  /** The ids below a prefix that are kept, and whether a client's is an ordinary pin, as an earlier release has stored them. */
+  /** The ids below a prefix that are kept, and whether `keep` would store them otherwise by now. */
   async kept(prefix: GroupId): Promise<[id: GroupId, isOutdated: boolean][]> {
-    const { driver, pins } = this.#role;
+    if (this.#role.lookUp !== undefined) return [];
+    const { pins } = this.#role;
     const below = selectionOf(prefix);
     return [...new Set([...(await pins.kept()), ...pins.pinned])]
       .filter((selection) => selection.startsWith(below))
-      .map((selection) => [decodeGroupKey(`${selection}!`), driver.isClient && pins.pinned.has(selection)]);
+      .map((selection) => [decodeGroupKey(`${selection}!`), pins.pinned.has(selection) !== this.#selectsKept]);
+  }
+
+  get #selectsKept(): boolean {
+    return this.#role.driver.core.selection.isPartial && !this.#role.driver.isClient;
+  }
+
+  async #unpin(file: GroupId): Promise<void> {
+    if (this.#role.driver.core.selection.isPartial) await this.#role.pins.unpin(file);
   }
 }
