@@ -51,8 +51,10 @@ export class Inventory {
   /** Whether the last line tells how many there are. */
   #hasTotal = false;
   #isEmpty = false;
-  /** A crash has left half a line at the end. */
+  /** A crash or a failed write may have left half a line at the end. */
   #isTorn = false;
+  /** The lines of failed writes. One of them may take back the name of a removed group. */
+  #unwritten = "";
   /** One after the other: to mend the text is to replace it. */
   #writing: Promise<unknown> = Promise.resolve();
   /** What the text says, once that was asked for. */
@@ -67,6 +69,7 @@ export class Inventory {
 
   async open(): Promise<void> {
     this.#waiting = [];
+    this.#unwritten = "";
     this.#entries = undefined;
     this.#removed.clear();
     const tail = (await this.#text?.tail(TAIL_LENGTH)) ?? "";
@@ -136,16 +139,20 @@ export class Inventory {
   /** The same of everything, at a clean stop. */
   async close(): Promise<void> {
     await this.synced();
+    await this.#append("").catch(() => undefined);
     if (this.#hasTotal || this.#groups === undefined) return;
     await this.#append(sealed(`${TOTAL} ${this.#groups}`)).catch(() => undefined);
   }
 
   async #append(lines: string): Promise<void> {
-    if (lines === "") return;
+    if (lines + this.#unwritten === "") return;
     await this.#inTurn(async () => {
-      if (this.#isTorn) await this.#text?.replace(wholeLines(await this.#text.read()) + lines);
-      else await this.#text?.append(lines);
-      this.#isTorn = false;
+      const wasTorn = this.#isTorn;
+      this.#unwritten += lines;
+      this.#isTorn = true;
+      if (wasTorn) await this.#text?.replace(wholeLines(await this.#text.read()) + this.#unwritten);
+      else await this.#text?.append(this.#unwritten);
+      [this.#isTorn, this.#unwritten] = [false, ""];
     });
   }
 
