@@ -1,6 +1,7 @@
 // Faults to plant into the build, each with the run of the simulation or the test that must notice it.
 import type { PlanOptions } from "../simulation/plan.ts";
 import { ACCESS_BUGS } from "./access-bugs.ts";
+import { ATTACHMENT_BUGS } from "./attachment-bugs.ts";
 import { CRDT_BUGS } from "./crdt-bugs.ts";
 import { FLEET_BUGS } from "./fleet-bugs.ts";
 import { LIST_BUGS } from "./list-bugs.ts";
@@ -34,6 +35,8 @@ export interface PlantedBug {
   readonly isOfDevices?: boolean;
   /** Whether the membership worlds with feeds and expiry are to notice it. */
   readonly isOfFeeds?: boolean;
+  /** Whether the attachment worlds are to notice it. */
+  readonly isOfAttachments?: boolean;
   /** The test that must notice it, in place of a simulation. */
   readonly test?: NamedTest;
 }
@@ -192,5 +195,6 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...ACCESS_BUGS,
   ...FLEET_BUGS,
   ...MEMBERSHIP_BUGS,
+  ...ATTACHMENT_BUGS,
   ...RECOVERY_BUGS,
 ];

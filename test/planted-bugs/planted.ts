@@ -53,6 +53,7 @@ function worldsOf(bug: PlantedBug): Promise<RunSeed> {
   if (bug.isOfFleet === true) return fleetWorlds();
   if (bug.isOfDevices === true) return deviceWorlds();
   if (bug.isOfFeeds === true) return feedWorlds();
+  if (bug.isOfAttachments === true) return attachmentWorlds();
   return bug.isOfMembership === true ? membershipWorlds() : memberWorlds(bug);
 }
 
@@ -84,6 +85,11 @@ async function feedWorlds(): Promise<RunSeed> {
 async function deviceWorlds(): Promise<RunSeed> {
   const { runDeviceWorld } = await import("../simulation/membership/devices.ts");
   return async (seed) => (await runDeviceWorld(seed)).violation;
+}
+
+async function attachmentWorlds(): Promise<RunSeed> {
+  const { runAttachmentWorld } = await import("../simulation/attachments/run.ts");
+  return async (seed) => (await runAttachmentWorld(seed)).violation;
 }
 
 async function memberWorlds({ options }: PlantedBug): Promise<RunSeed> {

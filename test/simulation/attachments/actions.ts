@@ -43,11 +43,13 @@ async function store(world: World, page: Page): Promise<void> {
   );
 }
 
-/** A second phone takes a new file while no lasting node is in reach. That confirms nothing. */
-async function passBetweenPhones(world: World, page: Page): Promise<void> {
+/** A phone takes a new file while no lasting node but perhaps its author is in reach. That confirms nothing. */
+async function passToPhone(world: World, page: Page): Promise<void> {
   const other = world.devices.find((device) => device.kind === "phone" && device !== page.device)?.pages[0];
-  if (page.device.kind !== "phone" || page.files === undefined || other === undefined) return await store(world, page);
-  const mends = world.devices.filter(({ isLasting }) => isLasting).map((device) => world.cutOff(device, true));
+  if (page.files === undefined || other === undefined) return await store(world, page);
+  const mends = world.devices
+    .filter((device) => device.isLasting && device !== page.device)
+    .map((device) => world.cutOff(device, true));
   const file = await put(world, page, 700, PATIENT_MS);
   if (file.isStored) {
     await keepOrEvict(world, other, file, "keep", 3000);
@@ -193,7 +195,7 @@ async function rotate(world: World, { device }: Page): Promise<void> {
 
 export const CALLS: readonly (readonly [weight: number, Action])[] = [
   [7, store],
-  [1, passBetweenPhones],
+  [1, passToPhone],
   [3, onFile((world, page, file, timeoutMs) => keepOrEvict(world, page, file, "keep", timeoutMs))],
   [3, onFile((world, page, file, timeoutMs) => keepOrEvict(world, page, file, "evict", timeoutMs))],
   [3, onFile(read)],

@@ -12,7 +12,8 @@ export class Oracles {
   /** When a keeper last met a device for the first time. */
   keeperMetAt = 0;
   readonly #world: World;
-  readonly #everLasting = new Set<string>();
+  /** The parts that each device has had while it was lasting. */
+  readonly #everHeld = new Map<Device, Set<string>>();
   readonly #lost: { readonly image: SimulatedDisk; readonly at: number }[] = [];
   /** The parts that their authors have erased. What they get afterwards is a read copy. */
   readonly #released = new Set<string>();
@@ -23,7 +24,9 @@ export class Oracles {
   }
 
   watchNode({ device, node }: Page): void {
-    const note = (id: GroupId): unknown => (node.group(id)?.events ?? 0) > 0 && this.#everLasting.add(String(id));
+    const held = this.#everHeld.get(device) ?? new Set<string>();
+    this.#everHeld.set(device, held);
+    const note = (id: GroupId): unknown => (node.group(id)?.events ?? 0) > 0 && held.add(String(id));
     if (device.isLasting) node.onChange((ids) => ids.forEach(note));
     node.onPeer((event, peer) => {
       if (event !== "join") return;
@@ -35,10 +38,13 @@ export class Oracles {
 
   /** Invariant 2, for an author that was told that its file has left it. */
   checkArrived(file: StoredFile, claim: string): void {
-    const pages = this.#world.devices.flatMap((device) => (device.isLasting ? device.pages : []));
-    const held = new Set([...this.#everLasting, ...pages.flatMap(({ node }) => [...partsIn(node)])]);
+    const others = this.#world.devices.filter((device) => device.isLasting && device !== file.author);
+    const held = new Set([
+      ...[...this.#everHeld].flatMap(([device, parts]) => (device === file.author ? [] : [...parts])),
+      ...others.flatMap(({ pages }) => pages.flatMap(({ node }) => [...partsIn(node)])),
+    ]);
     const part = partsOf(file).find((each) => !held.has(each));
-    if (part !== undefined) this.#world.violate(2, `${claim}, but no lasting node has had ${part}`);
+    if (part !== undefined) this.#world.violate(2, `${claim}, but no other lasting node has had ${part}`);
   }
 
   /** Call it before a device stops being a lasting peer, or returns to a backup. */
