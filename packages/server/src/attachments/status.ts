@@ -24,10 +24,9 @@ export async function statusOf(
   using index = groups.node.group(groups.indexId) && (await groups.openIndex(signal).catch(ignoring("FORBIDDEN")));
   const entry = index && entryOf(index, id);
   if (entry?.state === "deleting") return "missing";
-  if (hasUnsent && groups.held(id).length > 0) return "saved here";
   const lacking = groups.lacking(id, size);
-  if (lacking.length === 0) return "saved";
-  if (!groups.isPartial) return "missing";
+  if (lacking.length === 0) return hasUnsent ? "saved here" : "saved";
+  if (!groups.isPartial || hasUnsent) return "missing";
   // Without a peer, a listed file counts as one that was released after its upload or its download.
   const isListed = entry?.hash === hash;
   const copies = await groups.calls.ask(lacking, !isListed, signal);

@@ -60,7 +60,7 @@ export interface PairedDevice {
   /** Where it could be dialled at its last link. */
   readonly addresses: readonly string[];
   /**
-   * When this device last heard from it, in Unix milliseconds. Absent if they were never linked.
+   * When this device last heard from it, in Unix milliseconds. Absent until their first link under 0.5.0 or later.
    * After a crash it may be up to ten minutes too early.
    */
   readonly lastContactAt?: number;
