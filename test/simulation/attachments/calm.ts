@@ -6,6 +6,8 @@ import { type Parts, type StoredFile, isWhole, partsOf, partsOn } from "./files.
 import type { World } from "./world.ts";
 
 const CALM_MS = 120_000;
+/** So long a client waits for the lost writes of others before it rebases its own; see `LostEvents`. */
+const LOST_WRITES_MS = 300_000;
 /** A first link lasts until the two nodes are compared. */
 const FIRST_LINK_MS = 3000;
 
@@ -14,7 +16,8 @@ type Disks = ReadonlyMap<Device, Parts>;
 
 /** The disks come first, because a call could do the work that the background has left undone. */
 export async function checkCalm(world: World): Promise<void> {
-  const end = performance.now() + CALM_MS;
+  const mayHaveLost = [...world.counts.keys()].some((fault) => /^(power cut|restore)/.test(fault));
+  const end = performance.now() + CALM_MS + (world.hasServer && mayHaveLost ? LOST_WRITES_MS : 0);
   const settle = async (check: (disks: Disks) => AsyncIterable<Unrest> | Iterable<Unrest>): Promise<void> => {
     const last = Math.max(end, performance.now() + PATIENT_MS);
     for (let pauseMs = 1000; ; pauseMs *= 1.5) {
