@@ -52,6 +52,12 @@ export function lastUserOf(node: BaseNode): string | undefined {
   return driver.serverLink?.outbox.record.user ?? (driver as Partial<TabDriver>).holder?.user;
 }
 
+/** Whether a node is a server of a fleet, or serves clients and has no other members. */
+export function isOwnServer(node: BaseNode): boolean {
+  const { driver, lookUp } = roleOf(node);
+  return lookUp !== undefined || (driver.options.clients !== undefined && driver.options.transport === undefined);
+}
+
 /** Whether a replica's node is a client whose server has not said yet what the group holds. */
 export function awaitsServer(replica: Replica<unknown, unknown>): boolean {
   return (Replica.host(replica).environment as Role).driver.isClient && !replica.status.isCompared;

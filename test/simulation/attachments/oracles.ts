@@ -38,6 +38,8 @@ export class Oracles {
 
   /** Invariant 2, for an author that was told that its file has left it. */
   checkArrived(file: StoredFile, claim: string): void {
+    // A single server is where its files are meant to be.
+    if (file.author.kind === "server") return;
     const others = this.#world.devices.filter((device) => device.isLasting && device !== file.author);
     const held = new Set([
       ...[...this.#everHeld].flatMap(([device, parts]) => (device === file.author ? [] : [...parts])),

@@ -53,6 +53,26 @@ test("status downloads nothing, and needs every part", async () => {
   expect([await ann.files.status(ref), await hub.files.status(ref)]).toEqual(["missing", "missing"]);
 });
 
+test.each(["write", "delete"] as const)(
+  "a refused offline deletion leaves the file; former level: %s",
+  async (level) => {
+    const { server, client, users } = stage();
+    users.set("bob", { level });
+    const [hub, ann, file] = [await server(), await client("ann"), fileOf(PART + 1)];
+    const [bob, ref] = [await client("bob"), await ann.files.put(file)];
+    await bob.files.blob(ref);
+    if (level === "delete") await bob.files.list();
+    await bob.disconnect();
+    users.set("bob", { level: "write" });
+    await bob.files.delete(ref);
+    await bob.connect();
+    const lists = () => Promise.all([bob, ann, hub].map(({ files }) => files.list()));
+    await expect.poll(() => saveState(bob.node).getSnapshot().hasUnsent).toBe(false);
+    await expect.poll(lists).toMatchObject(Array.from({ length: 3 }, () => [{ ...ref, state: "complete" }]));
+    expect([hub.held(), await same(ann.files.blob(ref), file)]).toEqual([3, true]);
+  },
+);
+
 test("the deletion of a file raises one notice, and downloads nothing", async () => {
   const { member } = stage();
   const notices: string[] = [];
@@ -61,7 +81,7 @@ test("the deletion of a file raises one notice, and downloads nothing", async ()
   await phone.node.connect("memory:/desktop");
   await phone.files.delete(ref);
   await expect.poll(async () => [desktop.held(), await desktop.node.superseded()]).toEqual([0, []]);
-  expect(notices.filter((code) => code === "EPOCH_SUPERSEDED")).toHaveLength(1);
+  expect(notices).toEqual(["EPOCH_SUPERSEDED"]);
   expect(phone.node.peers()[0]?.bytesIn).toBeLessThan(PART);
 });
 
@@ -96,6 +116,11 @@ test("the servers of a fleet take a client's file, prove it, and delete it", asy
   const refs = [await ann.files.put(file), await ann.files.put(file)] as const;
   await expect.poll(ann.held).toBe(0);
   expect([await second.files.status(refs[0]), await same(second.files.blob(refs[1]), file)]).toEqual(["saved", true]);
+  const own = await second.files.put(file);
+  await second.files.uploaded(own);
+  expect([await second.files.status(own), await first.files.status(own)]).toEqual(["saved", "saved"]);
+  await expect(second.files.evict(own)).rejects.toMatchObject({ code: "INVALID_OPTIONS" });
+  await second.files.delete(own);
   await second.files.delete(refs[0]);
   await ann.disconnect();
   await ann.files.delete(refs[1]);

@@ -20,7 +20,7 @@ const mayDelete = (index: Index | undefined): index is Index =>
  */
 export async function deleteFile(
   groups: FileGroups,
-  { id, size, hash }: Pick<AttachmentRef, "id" | "size" | "hash">,
+  { id, size, hash, name, type }: AttachmentRef,
   signal: AbortSignal | undefined,
   isAbandoned: boolean = false,
 ): Promise<boolean> {
@@ -29,7 +29,11 @@ export async function deleteFile(
   const wasRefused = await discardRefused(groups, id);
   if (!mayDelete(index)) return await giveUp(groups, index, id, wasRefused);
   // The reference may have arrived before the entry.
-  const known = { ...(entry ?? nameless(id)), size: Math.max(entry?.size ?? 0, size), hash: entry?.hash || hash };
+  const known = {
+    ...(entry ?? { ...nameless(id), name, type }),
+    size: Math.max(entry?.size ?? 0, size),
+    hash: entry?.hash || hash,
+  };
   const knowsAll = knowsAllParts(groups, known);
   const hasManifest = known.hash === "" || groups.node.group(groups.partId(id, "manifest")) !== undefined;
   // A full disk takes no entry until the parts are gone. A deleted manifest hides the entry, and the background removes it.
@@ -37,14 +41,15 @@ export async function deleteFile(
     await write.then(undefined, (error: Error) =>
       hasCode(error.cause, "FULL") && hasManifest ? false : Promise.reject(error),
     );
-  if (entry?.state !== "deleting") await unlessFull(mark(index, known));
+  const marker = groups.node.login !== undefined && { deletedBy: groups.node.id };
+  if (entry?.state !== "deleting" || entry.deletedBy !== undefined) await unlessFull(mark(index, known, marker));
   await groups.deleteParts(id, isAbandoned ? [] : groups.partIds(id, known.size), signal);
   await groups.calls.unkeep(groups.fileId(id));
   return await unlessFull(finishSoon(groups, index, known, knowsAll, signal));
 }
 
-async function mark(index: Index, entry: Entry): Promise<boolean> {
-  await record(index, { ...entry, state: "deleting" });
+async function mark(index: Index, { deletedBy: _, ...entry }: Entry, marker: object | false = false): Promise<boolean> {
+  await record(index, { ...entry, ...marker, state: "deleting" });
   return true;
 }
 
@@ -149,6 +154,8 @@ export async function followDeletion(
   const entry = index && entryOf(index, id);
   if (index === undefined || entry === undefined) return isCleared;
   const isMarked = entry.state === "deleting";
+  if (entry.deletedBy !== undefined && !isDeleted && !(await hasBegun(groups, entry, signal)))
+    return entry.deletedBy === groups.node.id ? await repeatOrWithdraw(groups, index, entry, signal) : false;
   // Another device will finish it.
   if (!mayDelete(index)) return isCleared && (isDeleted || !isMarked || groups.held(id).length === 0);
   if (!isMarked && !(isDeleted && isAfter(index.status.epoch))) return isCleared;
@@ -157,6 +164,27 @@ export async function followDeletion(
   const answer = await askAndRepeat(groups, index, entry, true, signal);
   if (answer === "unknown" && !groups.isPartial) return await finishAlone(groups, index, entry, signal);
   return answer === "deleted" && (await removeEntry(index, id)) && isCleared;
+}
+
+/** Whether the server has accepted a tombstone of a file. Only that shows that the author of its mark may delete it. */
+async function hasBegun(groups: FileGroups, { id, size }: Entry, signal: AbortSignal): Promise<boolean> {
+  const ids = groups.groupIds(id, size);
+  const copies = groups.isPartial
+    ? await groups.calls.ask(ids, true, signal).catch(ignoring("FORBIDDEN"))
+    : ids.map((group) => groups.node.group(group));
+  return copies?.some((copy) => copy !== undefined && copy.epoch > 0 && copy.epoch % 2 === 0) === true;
+}
+
+/** This client's tombstones have not counted: they are on their way, or a restore has overridden them, or they were refused. */
+async function repeatOrWithdraw(groups: FileGroups, index: Index, entry: Entry, signal: AbortSignal): Promise<boolean> {
+  const { hasUnsent, isOnline } = groups.saveState(groups.fileId(entry.id));
+  if (hasUnsent || !isOnline) return false;
+  const answer =
+    mayDelete(index) && (await askAndRepeat(groups, index, entry, true, signal).catch(ignoring("FORBIDDEN")));
+  if (answer) return answer === "deleted" && (await removeEntry(index, entry.id));
+  if (index.access !== "read" && entryOf(index, entry.id)?.deletedBy === groups.node.id)
+    await record(index, { ...entry, state: "complete" });
+  return true;
 }
 
 async function finishAlone(groups: FileGroups, index: Index, entry: Entry, signal: AbortSignal): Promise<boolean> {

@@ -17,10 +17,11 @@ export async function statusOf(
   { id, size, hash }: AttachmentRef,
   signal: AbortSignal | undefined,
 ): Promise<AttachmentStatus> {
-  const { hasUnsent, isOnline } = groups.saveState(groups.fileId(id));
+  const { isOnline, ...state } = groups.saveState(groups.fileId(id));
+  const hasUnsent = state.hasUnsent && !groups.isOwnServer;
   if ((await groups.setAside(groups.fileId(id))).length > 0) return "refused";
   // A peer may have restored it since.
-  if (groups.isDeleted(id) && (hasUnsent || !isOnline)) return "missing";
+  if (groups.isDeleted(id) && (state.hasUnsent || !isOnline)) return "missing";
   using index = groups.node.group(groups.indexId) && (await groups.openIndex(signal).catch(ignoring("FORBIDDEN")));
   const entry = index && entryOf(index, id);
   if (entry?.state === "deleting") return "missing";

@@ -554,7 +554,8 @@ export class GroupTable {
       else provisional.setAsideEpoch(engine, kept);
     }
     const what = engine === undefined ? "they cannot be read" : "its state is set aside";
-    if (!isDeletion || !this.#isPart(group))
+    // A file is deleted with all that its deleter has not seen, so that is no conflict.
+    if (!isDeletion || fileOfPart(group.id, this.groups) === undefined)
       this.#environment.engine.notice("MOVED_ASIDE", `${about}; ${what}`, { group: group.id });
   }
 

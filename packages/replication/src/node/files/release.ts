@@ -4,6 +4,7 @@ import { checkAborted } from "@coppice/storage/basics";
 import type { Group } from "../../core/directory/group.ts";
 import { selectionOf } from "../../core/directory/selections.ts";
 import { ReplicationError } from "../../error.ts";
+import { invalid } from "../../option-checks.ts";
 import { tryToLoad } from "../groups.ts";
 import type { Role } from "../role.ts";
 import { linksSettled } from "./lasting-peers.ts";
@@ -53,7 +54,8 @@ export async function release(
 
 /** Ends the keeping of a file, and erases it unless it is open. Rejects with `NOT_REPLICATED`, and changes nothing, without a proof. */
 export async function evict(role: Role, id: GroupId, signal: AbortSignal | undefined): Promise<void> {
-  if (!role.driver.core.selection.isPartial) return await role.unpin(id);
+  if (!role.driver.core.selection.isPartial)
+    throw invalid("this node has no copies to evict; that needs the option replicate");
   await role.driver.setAside.load();
   const copy = await copyOf(role, id, signal);
   if (!isSent(role, copy) || (await proveCopies(role, [copy], signal)).length === 0) {
