@@ -15,3 +15,11 @@ test("attachments keep their invariants under faults", () => {
   for (const what of ["erased", "delete", "open alone", "power cut"])
     expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
 });
+
+test.each([
+  ["a mark arrives after the tombstones of its file", "20330"],
+  ["an entry arrives after its file's deletion, long after a restore", "20357"],
+  ["a client is lost between its mark and its tombstones", "20405"],
+])("a file's entry ends right if %s", (_, seed) => {
+  expect(simulate("--attachments", "--from", seed, "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");
+});

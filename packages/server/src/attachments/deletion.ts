@@ -4,7 +4,7 @@ import { ReplicationError } from "@coppice/replication";
 import { onAbort } from "@coppice/storage/basics";
 import { hasCode, ignoring } from "./error.ts";
 import type { FileGroups, Index, Tuple } from "./file-groups.ts";
-import { type Entry, entryOf, isOutdated, nameless, openSynced, record } from "./file-index.ts";
+import { type Entry, entryOf, isOutdated, nameless, openSynced, record, restoredIn } from "./file-index.ts";
 import type { AttachmentRef } from "./reference.ts";
 
 /** How long `delete` waits for a peer's answer. The background then removes the entry. */
@@ -158,7 +158,7 @@ export async function followDeletion(
     return entry.deletedBy === groups.node.id ? await repeatOrWithdraw(groups, index, entry, signal) : false;
   // Another device will finish it.
   if (!mayDelete(index)) return isCleared && (isDeleted || !isMarked || groups.held(id).length === 0);
-  if (!isMarked && !(isDeleted && isAfter(index.status.epoch))) return isCleared;
+  if (!isMarked && !(isDeleted && isAfter(restoredIn(groups, entry)))) return isCleared;
   // Its device had not seen this entry, or could not decrypt it.
   if (!isMarked) await mark(index, entry);
   const answer = await askAndRepeat(groups, index, entry, true, signal);

@@ -2,7 +2,7 @@
 import "@coppice/storage/dispose-symbols";
 import { ignoring } from "./error.ts";
 import type { FileGroups } from "./file-groups.ts";
-import { entryOf } from "./file-index.ts";
+import { entryOf, shown } from "./file-index.ts";
 import type { AttachmentRef } from "./reference.ts";
 
 /**
@@ -24,7 +24,7 @@ export async function statusOf(
   if (groups.isDeleted(id) && (state.hasUnsent || !isOnline)) return "missing";
   using index = groups.node.group(groups.indexId) && (await groups.openIndex(signal).catch(ignoring("FORBIDDEN")));
   const entry = index && entryOf(index, id);
-  if (entry?.state === "deleting") return "missing";
+  if (entry !== undefined && shown(groups, entry).state === "deleting") return "missing";
   const lacking = groups.lacking(id, size);
   if (lacking.length === 0) return hasUnsent ? "saved here" : "saved";
   if (!groups.isPartial || hasUnsent) return "missing";
