@@ -169,7 +169,9 @@ export async function list(world: World, page: Page, timeoutMs: number): Promise
   const { device } = page;
   const isSafe = (file: StoredFile): boolean => file.deletedAt === undefined && file.losses === 0;
   const expected = [...device.listed];
-  const kept = world.files.filter((file) => device.kept.get(file) === "yes");
+  // The entry may need a later key than the parts.
+  const hasKeys = (file: StoredFile): boolean => device.ring.keys().length >= file.keys;
+  const kept = world.files.filter((file) => device.kept.get(file) === "yes" && hasKeys(file));
   const { evictions } = device;
   const { value } = await call<Listed[]>(world, page, ["list", "all", timeoutMs], (files, signal) =>
     files.list({ signal }),

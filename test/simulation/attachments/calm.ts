@@ -83,6 +83,8 @@ async function* lists(world: World, disks: Disks): AsyncGenerator<Unrest> {
       const item = items?.find(({ id }) => id === file.ref?.id);
       if (file.isDeleted && item !== undefined) yield [3, `${name} lists the deleted ${file.name} as ${item.state}`];
       const hasParts = partsOf(file).some((part) => disks.get(world.hub)?.live.has(part));
+      if (item?.state === "refused" && isWhole(file, disks.get(page.device)?.live ?? new Set()))
+        yield [4, `${name} lists ${file.name} as refused, although it has every part`];
       // Of a file that a budget has refused, the entry may be refused too.
       const isShared = world.budgetBytes === undefined || isAvailable(file, disks);
       if (item === undefined && hasParts && isShared && file.losses === 0 && !file.isDeleted)

@@ -41,15 +41,15 @@ export async function deleteFile(
     await write.then(undefined, (error: Error) =>
       hasCode(error.cause, "FULL") && hasManifest ? false : Promise.reject(error),
     );
-  const marker = groups.node.login !== undefined && { deletedBy: groups.node.id };
+  const marker = groups.node.login === undefined ? undefined : groups.node.id;
   if (entry?.state !== "deleting" || entry.deletedBy !== undefined) await unlessFull(mark(index, known, marker));
   await groups.deleteParts(id, isAbandoned ? [] : groups.partIds(id, known.size), signal);
   await groups.calls.unkeep(groups.fileId(id));
   return await unlessFull(finishSoon(groups, index, known, knowsAll, signal));
 }
 
-async function mark(index: Index, { deletedBy: _, ...entry }: Entry, marker: object | false = false): Promise<boolean> {
-  await record(index, { ...entry, ...marker, state: "deleting" });
+async function mark(index: Index, entry: Entry, deletedBy?: string): Promise<boolean> {
+  await record(index, { ...entry, deletedBy, state: "deleting" });
   return true;
 }
 

@@ -32,3 +32,9 @@ export async function relistFiles(groups: FileGroups, index: Index, signal: Abor
   }
   return isDone;
 }
+
+/** Removes the set-aside parts that a restore has brought back, which would take their space twice and prevent erasing. */
+export async function discardRestored(groups: FileGroups): Promise<void> {
+  for (const state of await groups.node.superseded())
+    if (groups.isRestored(state)) await groups.node.removeSuperseded(state.id, state.epoch, state.serial);
+}
