@@ -102,7 +102,7 @@ it("lists the keys of an encrypted table only to a reader that can decrypt it", 
 
     const reloaded = (await site.open("ann")).node;
     const [state] = await reloaded.superseded();
-    expect(state?.writes?.map(Object.keys)).toEqual(Array(2).fill(["id", "time", "keys", "reason"]));
+    expect(state?.writes?.map(Object.keys)).toEqual(Array(2).fill(["id", "time", "keys", "reason", "code"]));
     expect(keysIn([state])).toEqual([[], []]);
     const content = await reloaded.readSuperseded(id, epoch, undefined, secrets.type);
     expect(keysIn([content])).toEqual([["second"], ["first"]]);
