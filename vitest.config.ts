@@ -50,6 +50,7 @@ const ISOLATED = [
   "packages/storage/src/platform/platform-browser.test.ts",
   "packages/server/src/http/routes/automerge.test.ts",
   "packages/server/src/http/routes/yjs-idle.test.ts",
+  "packages/server/src/react/load-attachment.test.ts",
   "packages/server/src/sealed/key-ring-tabs.test.ts",
   "**/*.deep.test.ts",
 ];

@@ -39,5 +39,15 @@ export const DIFFERENCES = {
       reason: "A small write that replaces the value that did not fit is stored, where the release refused it.",
       mayPass: true,
     },
+    {
+      file: "packages/server/src/attachments/attachments.test.ts",
+      test: "clients > a user without the level delete gives up a refused file, which another user's device then deletes",
+      reason: "A refused file counts once in setAside, where the release counted its groups.",
+    },
+    {
+      file: "test/client-writes/set-aside-lists.deep.test.ts",
+      test: "lists the keys of an encrypted table only to a reader that can decrypt it",
+      reason: "A set-aside write has the additional field code.",
+    },
   ],
 };
