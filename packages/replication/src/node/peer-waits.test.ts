@@ -79,6 +79,33 @@ it("synced repeats a request that was lost", async () => {
   expect(views?.value()).toBe(3);
 });
 
+it.for([
+  ["has the group", 3],
+  ["lacks it", 0],
+  ["leaves", expect.any(Number)],
+] as const)("synced passes over the empty copy of another phone while the desktop %s", async ([what, value]) => {
+  await using grove = new Grove();
+  const desktop = await grove.start("desktop", [], SLOW);
+  if (what !== "lacks it") await (await desktop.open("views", gCounter)).mutate((counter) => counter.increment(3));
+  const options = { ...SLOW, heartbeatMs: 100, replicate: "opened" } as const;
+  grove.network.partition("desktop", "other");
+  const other = await grove.start("other", [], options);
+  const phone = await grove.start("phone", ["other"], options);
+  await phone.connect("memory:/desktop");
+  await expect.poll(() => [...roleOf(phone).driver.core.peers.values()].filter(({ hello }) => hello).length).toBe(2);
+  grove.network.setFaults({ delayMs: [200, 200] }, "desktop", "phone");
+  const views = await phone.open("views", gCounter);
+  if (what === "leaves") grove.network.partition("desktop", "phone");
+  const synced = views.synced();
+  await other.open("views", gCounter);
+  if (what === "leaves") {
+    grove.crash("desktop");
+    await desktop.close();
+  }
+  await synced;
+  expect(views.value()).toEqual(value);
+});
+
 describe("the groups below an id are known", () => {
   it.for([
     { here: 0, there: 300 },
