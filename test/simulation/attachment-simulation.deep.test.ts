@@ -20,6 +20,8 @@ test.each([
   ["a mark arrives after the tombstones of its file", "20330"],
   ["an entry arrives after its file's deletion, long after a restore", "20357"],
   ["a client is lost between its mark and its tombstones", "20405"],
+  ["a device lists a file again while another deletes it", "54317"],
+  ["another phone answers before the desktop", "52657"],
 ])("a file's entry ends right if %s", (_, seed) => {
   expect(simulate("--attachments", "--from", seed, "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");
 });

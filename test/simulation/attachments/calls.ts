@@ -155,9 +155,11 @@ export async function keepOrEvict(
 }
 
 export async function remove(world: World, page: Page, file: StoredFile, timeoutMs: number): Promise<void> {
-  const { losses } = file;
+  const [{ losses }, { device }] = [file, page];
+  // It could not have the reference, and the members would reject a deletion from outside.
+  if (device.kind === "desktop" && !device.wasLinked && file.author !== device) return;
   file.deletedAt ??= performance.now();
-  page.device.deletions.add(file);
+  device.deletions.add(file);
   const { failure } = await call(world, page, ["delete", file.name, timeoutMs], (files, signal) =>
     files.delete(file.ref as AttachmentRef, { signal }),
   );

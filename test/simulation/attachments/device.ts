@@ -47,6 +47,7 @@ export class Device {
   /** The files for which it has called `delete`. */
   readonly deletions: Set<StoredFile> = new Set();
   evictions = 0;
+  wasLinked = false;
   readonly #world: World;
   #process = { run: 0, isDead: true, diskMs: 0 };
 

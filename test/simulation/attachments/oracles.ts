@@ -33,6 +33,7 @@ export class Oracles {
       this.#world.trace?.(`${performance.now().toFixed(0)} link: ${device.name} to ${peer}`);
       if (device.kind === "keeper" && !this.#met.has(device.name + peer)) this.keeperMetAt = performance.now();
       this.#met.add(device.name + peer);
+      device.wasLinked = true;
     });
   }
 

@@ -28,7 +28,10 @@ export async function relistFiles(groups: FileGroups, index: Index, signal: Abor
     // A client cannot pass on what it has only read.
     const spreads = groups.node.login === undefined || groups.saveState(groups.fileId(id)).hasUnsent;
     const exists = copy?.hasContent === true || (spreads && groups.held(id).length > 0);
-    if (exists && lacks(entry)) await record(index, entry);
+    // A device that deletes the file meanwhile does not see this entry, and its tombstone is in an epoch before the restore.
+    const { epoch } = index.status;
+    const isOlder = copy !== undefined && copy.hasContent && copy.epoch < epoch;
+    if (exists && lacks(entry)) await record(index, { ...entry, ...(isOlder && { relistedIn: epoch }) });
   }
   return isDone;
 }
