@@ -311,6 +311,25 @@ describe("clients", { tags: "deep" }, () => {
     await expect.poll(async () => [hub.held(), await states(ann.files)]).toEqual([0, []]);
   });
 
+  test(
+    "the server removes what a user without the level delete has stored of an aborted put",
+    { tags: "deep" },
+    async () => {
+      const { server, client, users } = stage();
+      users.set("ann", { level: "write" });
+      const hub = await server();
+      const ann = await client("ann");
+      await ann.files.uploaded(await ann.files.put(fileOf(10)));
+      const putting = new AbortController();
+      const onProgress = ({ doneBytes }: { doneBytes: number }) => doneBytes >= 3 * PART && putting.abort();
+      const put = ann.files.put(fileOf(40 * PART), { signal: putting.signal, onProgress });
+      await expect(put).rejects.toMatchObject({ name: "AbortError" });
+      await expect
+        .poll(async () => [hub.held(), ann.held(), await states(hub.files), await states(ann.files)])
+        .toEqual([2, 0, ["complete"], ["complete"]]);
+    },
+  );
+
   test("a deletion that is made offline finishes after a restart and a connection", async () => {
     const { server, client } = stage();
     const hub = await server();

@@ -27,7 +27,7 @@ export async function deleteFile(
   using index = await openSynced(groups, signal);
   const entry = index && entryOf(index, id);
   const wasRefused = await discardRefused(groups, id);
-  if (!mayDelete(index)) return await giveUp(groups, index, id, wasRefused);
+  if (!mayDelete(index)) return await giveUp(groups, index, id, wasRefused || isAbandoned);
   // The reference may have arrived before the entry.
   const known = {
     ...(entry ?? { ...nameless(id), name, type }),
@@ -53,10 +53,9 @@ async function mark(index: Index, entry: Entry, deletedBy?: string): Promise<boo
   return true;
 }
 
-/** A user without the level `delete` can still give up a refused file. A device with that level deletes the accepted parts. */
-async function giveUp(groups: FileGroups, index: Index | undefined, id: string, wasRefused: boolean): Promise<boolean> {
-  if (!wasRefused)
-    throw new ReplicationError("FORBIDDEN", `deleting the attachment ${id} needs the access level delete`);
+/** A user without the level `delete` can still give up a refused file, or a failed `put`. A device with that level deletes the accepted parts. */
+async function giveUp(groups: FileGroups, index: Index | undefined, id: string, isOwn: boolean): Promise<boolean> {
+  if (!isOwn) throw new ReplicationError("FORBIDDEN", `deleting the attachment ${id} needs the access level delete`);
   const entry = index && entryOf(index, id);
   if (entry !== undefined && index?.access === "write") await mark(index, entry);
   await groups.calls.unkeep(groups.fileId(id));

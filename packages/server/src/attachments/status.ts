@@ -6,7 +6,7 @@ import { entryOf, shown } from "./file-index.ts";
 import type { AttachmentRef } from "./reference.ts";
 
 /**
- * The first that applies. `refused`: the server has refused a part that this device wrote. `saved here`: this device holds parts
+ * The first that applies. `refused`: the server has refused a part that this device wrote, or has lost one that it holds. `saved here`: this device holds parts
  * that no server, and no device that replicates everything, has confirmed. `saved`: every part is here or, if this device fetches
  * files on demand, at such a node. `missing`: it has not arrived, or is deleted.
  */
