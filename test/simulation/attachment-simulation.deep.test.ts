@@ -22,6 +22,7 @@ test.each([
   ["a client is lost between its mark and its tombstones", "20405"],
   ["a device lists a file again while another deletes it", "54317"],
   ["another phone answers before the desktop", "52657"],
+  ["power cuts have erased the index on all desktops, and a phone has only its last event", "63245"],
 ])("a file's entry ends right if %s", (_, seed) => {
   expect(simulate("--attachments", "--from", seed, "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");
 });

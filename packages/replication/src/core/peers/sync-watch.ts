@@ -1,5 +1,5 @@
 // Monitors the loaded groups: their traffic, and events that wait for others.
-import type { Actor, VersionVector } from "@coppice/crdt";
+import { type Actor, VersionVector } from "@coppice/crdt";
 import { formatGroupId } from "@coppice/storage";
 import type { PeerId } from "../../transport.ts";
 import type { NoticeSubject } from "../notice.ts";
@@ -67,6 +67,11 @@ export class SyncWatch {
     this.#facts.get(group.key)?.heard?.set(peer.id, vector);
     if (this.differences !== undefined) this.differences.told(peer, group, vector);
     else if (vector.equals(group.vector)) this.equal(group);
+  }
+
+  /** A peer does not know the group, or not this epoch, and so has none of its events. */
+  lacks(peer: Peer, group: Group): void {
+    this.#facts.get(group.key)?.heard?.set(peer.id, new VersionVector());
   }
 
   /** A peer holds the same of a group. */
