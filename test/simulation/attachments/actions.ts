@@ -4,7 +4,7 @@ import { SimulatedDisk } from "coppice/testing";
 import { sleep } from "../fleet/virtual-time.ts";
 import { PATIENT_MS, keepOrEvict, list, openIfHere, put, read, remove, status, uploaded } from "./calls.ts";
 import type { Device, Page } from "./device.ts";
-import { PART_BYTES, type StoredFile, storeOn } from "./files.ts";
+import { PART_BYTES, PREFIX, type StoredFile, storeOn } from "./files.ts";
 import type { World } from "./world.ts";
 
 export type Action = (world: World, page: Page) => Promise<unknown>;
@@ -181,7 +181,9 @@ async function restore(world: World, hub: Device): Promise<void> {
   await target.close();
   endanger(world.files);
   for (const file of world.files) file.isRenewed ||= renews;
+  if (renews) world.restoredEpoch = Infinity;
   await (renews ? hub.start() : succeed(world, hub, disk));
+  if (renews) world.restoredEpoch = hub.pages[0]?.node.group([...PREFIX, "index"])?.epoch ?? 0;
 }
 
 async function rotate(world: World, { device }: Page): Promise<void> {

@@ -3,7 +3,7 @@ import type { AttachmentRef, Attachments, ListedAttachment } from "coppice/attac
 import { sleep } from "../fleet/virtual-time.ts";
 import { Random } from "../random.ts";
 import type { Page } from "./device.ts";
-import { PART_BYTES, type StoredFile, isWhole, partsIn } from "./files.ts";
+import { PART_BYTES, PREFIX, type StoredFile, isWhole, partsIn } from "./files.ts";
 import { InstantBlob } from "./platform.ts";
 import type { World } from "./world.ts";
 
@@ -159,11 +159,14 @@ export async function remove(world: World, page: Page, file: StoredFile, timeout
   // It could not have the reference, and the members would reject a deletion from outside.
   if (device.kind === "desktop" && !device.wasLinked && file.author !== device) return;
   file.deletedAt ??= performance.now();
+  // A restore with new epochs also sets aside the writes of a device that has not heard of it, so no peer accepts this deletion.
+  const isOutdated = (page.node.group([...PREFIX, "index"])?.epoch ?? Infinity) < world.restoredEpoch;
   device.deletions.add(file);
   const { failure } = await call(world, page, ["delete", file.name, timeoutMs], (files, signal) =>
     files.delete(file.ref as AttachmentRef, { signal }),
   );
-  if (failure === undefined && file.losses === losses) file.isDeleted = true;
+  if (isOutdated) file.losses++;
+  else if (failure === undefined && file.losses === losses) file.isDeleted = true;
 }
 
 /** Invariant 4: a device goes on listing what it has stored, listed or kept. */

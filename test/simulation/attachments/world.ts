@@ -15,6 +15,8 @@ export class World {
   readonly files: StoredFile[] = [];
   /** The texts of all keys, the oldest first. */
   readonly keys: string[] = [];
+  /** The epoch of the index after the last restore with new epochs. */
+  restoredEpoch = 0;
   readonly hasServer: boolean;
   readonly serverHasHandle: boolean;
   readonly decides: boolean;
