@@ -160,7 +160,8 @@ export async function remove(world: World, page: Page, file: StoredFile, timeout
   if (device.kind === "desktop" && !device.wasLinked && file.author !== device) return;
   file.deletedAt ??= performance.now();
   // A restore with new epochs also sets aside the writes of a device that has not heard of it, so no peer accepts this deletion.
-  const isOutdated = (page.node.group([...PREFIX, "index"])?.epoch ?? Infinity) < world.restoredEpoch;
+  const isOutdated =
+    (page.node.group([...PREFIX, "index"])?.epoch ?? (device.isClient ? Infinity : 1)) < world.restoredEpoch;
   device.deletions.add(file);
   const { failure } = await call(world, page, ["delete", file.name, timeoutMs], (files, signal) =>
     files.delete(file.ref as AttachmentRef, { signal }),

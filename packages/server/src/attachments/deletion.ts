@@ -105,7 +105,7 @@ async function removeEntry(index: Index, id: string): Promise<boolean> {
 async function askAndRepeat(
   groups: FileGroups,
   index: Index,
-  { id, size }: Entry,
+  { id, size, hash, deletedBy }: Entry,
   isPatient: boolean,
   signal: AbortSignal,
 ): Promise<"deleted" | "living" | "restored" | "unknown"> {
@@ -117,10 +117,13 @@ async function askAndRepeat(
   const living = ids.flatMap((group, at) =>
     (copies[at]?.epoch ?? 0) % 2 === 1 ? [[group, copies[at]?.epoch ?? 0] as const] : [],
   );
+  // A crash may have cut off this client's tombstones for the parts that are still to come.
+  const isResumed = isPatient && hash !== "" && deletedBy === groups.node.id;
+  const coming = ids.filter((_, at) => isResumed && copies[at]?.epoch === 0);
   if (living.length > 0 || groups.held(id).length > 0 || copies.at(-1)?.epoch === 0)
     await groups.deleteParts(
       id,
-      living.map(([group]) => group),
+      [...living.map(([group]) => group), ...coming],
       signal,
       new Map(living.map(([group, epoch]) => [group.at(-1), epoch])),
     );
