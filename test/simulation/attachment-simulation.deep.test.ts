@@ -24,6 +24,7 @@ test.each([
   ["another phone answers before the desktop", "52657"],
   ["power cuts have erased the index on all desktops, and a phone has only its last event", "63245"],
   ["a client is killed during a deletion, and the file's author uploads it again", "71440"],
+  ["a client loses its mark in a power cut, and its server has it", "74179"],
 ])("a file's entry ends right if %s", (_, seed) => {
   expect(simulate("--attachments", "--from", seed, "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");
 });
