@@ -145,7 +145,7 @@ async function succeed(world: World, device: Device, disk: SimulatedDisk): Promi
 
 async function replace(world: World, device: Device): Promise<void> {
   world.count("device replaced", device.name);
-  endanger(device.isLasting ? world.files : ownFiles(world, device));
+  endanger(device.isLasting || device.wasLasting ? world.files : ownFiles(world, device));
   world.oracles.retire(device);
   device.kill(true);
   await succeed(world, device, new SimulatedDisk());
@@ -155,7 +155,7 @@ async function selectGroups(world: World, device: Device): Promise<void> {
   world.count("replicate switched on", device.name);
   world.oracles.retire(device);
   device.kill(false);
-  device.kind = "phone";
+  [device.kind, device.wasLasting] = ["phone", true];
   await device.start();
 }
 

@@ -48,6 +48,8 @@ export class Device {
   readonly deletions: Set<StoredFile> = new Set();
   evictions = 0;
   wasLinked = false;
+  /** It has got the option `replicate`, and may still have the only copy of any file. */
+  wasLasting = false;
   readonly #world: World;
   #process = { run: 0, isDead: true, diskMs: 0 };
 
