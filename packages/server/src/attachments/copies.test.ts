@@ -73,6 +73,25 @@ test.each(["write", "delete"] as const)(
   },
 );
 
+test.each(["client", "member"] as const)(
+  "a %s no longer reads its copy of a file that has left its list",
+  async (kind) => {
+    const { server, client, member } = stage();
+    const hub = kind === "client" ? await server() : await member("server");
+    const ann = kind === "client" ? await client("ann") : await member("ann", { replicate: [["notes"]] });
+    if (kind === "member") await ann.node.connect("memory:/server");
+    // The background has just run for the first file when the second one goes.
+    for (const keep of [true, true, false]) {
+      const ref = await ann.files.put(fileOf(PART + 1), { keep });
+      await ann.files.uploaded(ref);
+      await expect.poll(() => hub.files.list(), { interval: 5 }).toMatchObject([{ state: "complete" }]);
+      await hub.files.delete(ref);
+      await expect.poll(() => ann.files.list(), { interval: 5 }).toEqual([]);
+      await expect(ann.files.blob(ref)).rejects.toMatchObject({ code: "GROUP_DELETED" });
+    }
+  },
+);
+
 test("the deletion of a file raises one notice, and downloads nothing", async () => {
   const { member } = stage();
   const notices: string[] = [];
