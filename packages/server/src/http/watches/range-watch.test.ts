@@ -95,8 +95,11 @@ describe.each(["members", "fleet"] as const)("%s", (kind) => {
     // A storage in memory keeps no journal.
     if (kind === "members") await b.node.snapshot();
     await expect.poll(() => b.node.group(["f", "a"])?.phase).toBe("stored");
+    // A fleet's writer compacts a group that it unloads, and a reader of that snapshot gets the whole value.
+    const held = await a.node.open(["f", "a"], lwwMap());
     await put(a, "f/a", "x", 2);
     const last = await gets(stream, "change f/a x=2");
+    held.close();
     await gets(new Stream(a, PREFIX, last), "ready");
     await a.node.delete(["f", "b"]);
     await gets(stream, "deleted f/b");
