@@ -12,6 +12,7 @@ import { UnfinishedImports } from "./unfinished-imports.ts";
 
 const REVIEW_MS = 1000;
 const PROBE_MS_MAX = 5000;
+const UNREACHED = "it has never reached the peers that it was given; start one, or check the addresses and firewalls";
 
 /** Says why a node that has its first copy is still too far behind for an HTTP server's requests. */
 export interface LagWatch {
@@ -42,6 +43,9 @@ export class NodeHealth {
   #probing: Promise<void> | undefined;
   #probeFailure: unknown;
   #isProbeLate = false;
+  /** Whether it has started empty and with peers. A founder that is told of a peer later stays ready. */
+  #startedToJoin = false;
+  #startedNew = false;
 
   constructor(services: HealthEnvironment) {
     this.#services = services;
@@ -52,6 +56,9 @@ export class NodeHealth {
 
   /** Call it before the first link, so that a loss of this start has only the earlier members as witnesses. */
   async start(): Promise<void> {
+    const { joining } = this.#services.members.membership;
+    this.#startedNew = joining === "copying" || (joining === "new" && this.#driver.core.groups.size === 0);
+    this.#startedToJoin = this.#startedNew && this.#hasNeverArrived();
     await this.imports.load();
     await this.losses.review();
     await this.#lookAtDisks();
@@ -109,12 +116,31 @@ export class NodeHealth {
   /** Describes the first copy while it is incomplete. */
   firstCopy(): string | undefined {
     const { membership } = this.#services.members;
+    if (this.#startedToJoin && this.#hasNeverArrived())
+      return `the node has started empty, and ${UNREACHED}. A node that runs alone needs no peers`;
     if (membership.joining !== "copying") return undefined;
     const [lacking, absent] = [membership.lacking(), membership.absentSources()];
     if (!membership.survey.isLevel)
       return `the node is catching up for the first time${lacking > 0 ? `; groups to go: ${lacking}` : ""}`;
     const names = absent.length > 0 ? `; it waits for ${absent.join(", ")}` : "";
     return `the node's first copy is incomplete; start the other members, or remove those that are lost${names}`;
+  }
+
+  /** Whether it expects other lasting members, and is linked with none. */
+  isCutOff(): boolean {
+    const { known, survey } = this.#services.members.membership;
+    if (survey.sources().some(({ id }) => known.isLasting(id))) return false;
+    return this.#hasNeverArrived() || this.#missing().length > 0;
+  }
+
+  /** Whether it has started without the data of its cluster, so that it may stand in the place of a lost member. */
+  get mayBeReplacement(): boolean {
+    return this.#startedToJoin || (this.#startedNew && this.#services.members.membership.known.ids.size > 0);
+  }
+
+  #hasNeverArrived(): boolean {
+    const { joining, approach, survey } = this.#services.members.membership;
+    return joining === "new" && approach === "dials" && survey.sources().length === 0;
   }
 
   /** What the last probe has rejected with. */
@@ -162,6 +188,8 @@ export class NodeHealth {
     const message = `${count} ${count === 1 ? "member" : "members"} missing: ${missing.map(({ name }) => name).join(", ")}`;
     if (count > 0)
       yield { kind: "members-missing", message, blocksReadiness: false, count, peers: missing.map(({ peer }) => peer) };
+    else if (!this.#startedToJoin && this.#hasNeverArrived())
+      yield { kind: "members-missing", message: `the node runs alone: ${UNREACHED}`, blocksReadiness: false };
   }
 
   #unreached(): MissingMember[] {

@@ -9,7 +9,7 @@ export type Joining = "invite" | "address";
 const LOOK_MS = 100;
 /** How long to wait for a first peer: after an outage of all nodes, one of them must be the first. */
 const ALONE_MS = 10_000;
-/** The same for a new, empty member. An invite proves that a cluster exists; an address may be that of a future member. */
+/** The same for a new, empty member that only admits others, who may be future members. One that dials waits in `NodeHealth`. */
 const FIRST_LINK_MS: Readonly<Record<Joining, number>> = { invite: Infinity, address: 2000 };
 /** A few groups that do not arrive keep a node out for so long. */
 const STALLED_MS = 30_000;
@@ -57,6 +57,12 @@ export class CatchUpWatch {
       // The phase alone decides when this wait ends.
       this.#reason = undefined;
       return this.#node.health.firstCopy();
+    }
+    const unlinked = this.#node.health.firstCopy();
+    if (unlinked !== undefined) {
+      // Otherwise it would be ready between its first link and their comparison.
+      this.#waitsForAll = true;
+      return unlinked;
     }
     if (this.#isDone || (peers > 0 && membership.survey.isLevel)) {
       this.#isDone = true;
