@@ -17,6 +17,7 @@ export type ServerErrorCode =
   /** Another server of the fleet is handling a request with this `Idempotency-Key`. */
   | "IDEMPOTENCY_KEY_IN_USE"
   /** An `Idempotency-Key` that came with other operations before; nothing was changed. */
+  | "IDEMPOTENCY_KEY_LOST"
   | "IDEMPOTENCY_KEY_REUSED"
   /** A defect of the server; its log has the cause. */
   | "INTERNAL"

@@ -61,6 +61,7 @@ const CODES: ReadonlyMap<string, number> = new Map([
   ["ADDRESS_IN_USE", EXIT.conflict],
   ["GROUP_DELETED", EXIT.conflict],
   ["EXISTS", EXIT.conflict],
+  ["IDEMPOTENCY_KEY_LOST", EXIT.conflict],
   ["IDEMPOTENCY_KEY_REUSED", EXIT.conflict],
   ["INSUFFICIENT_RIGHTS", EXIT.conflict],
   ["IN_USE", EXIT.conflict],

@@ -5,6 +5,9 @@ import type { Scope } from "../auth/grant.ts";
 import type { UnreachedMember } from "../members/member.ts";
 import type { Operation } from "./groups/operations.ts";
 
+/** The values of the header `Node-Avoid`. */
+export type Avoidance = "removed" | "draining" | "unready" | "cut-off";
+
 /** `GET /v1/status` */
 export interface StatusBody {
   readonly version: string;

@@ -52,6 +52,8 @@ export class EventStream {
   begin(grant: Grant, { drained, closed }: StreamEvents): void {
     const raw = this.#raw;
     this.#drained = drained;
+    const { announcements } = this.#reply.server;
+    const stopAnnouncing = announcements?.follow(this.#reply, (comment) => this.#write(comment));
     this.#reply.hijack();
     raw.writeHead(200, {
       ...(this.#reply.getHeaders() as Record<string, string>),
@@ -66,6 +68,7 @@ export class EventStream {
     const stopListening = grant.onEnd(() => this.#refuse(grant));
     raw.on("close", () => {
       stopListening();
+      stopAnnouncing?.();
       clearInterval(this.#heartbeat);
       this.#stalled.stop();
       closed();

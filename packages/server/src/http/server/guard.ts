@@ -93,7 +93,8 @@ declare module "fastify" {
 
 const ALLOWED_HEADERS =
   "authorization, content-type, idempotency-key, if-match, if-none-match, last-event-id, session-token";
-const EXPOSED_HEADERS = "etag, idempotent-replayed, node-draining, retry-after, session-token, session-token-dropped";
+const EXPOSED_HEADERS =
+  "etag, idempotent-replayed, node-avoid, node-draining, retry-after, session-token, session-token-dropped";
 const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD"]);
 /** What an unknown route needs: any valid token, and the answer is `NOT_FOUND`. */
 const NEED_OF_NOTHING: Need = { scope: "read", over: "any", user: "any" };

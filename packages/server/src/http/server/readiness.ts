@@ -1,13 +1,14 @@
 import { type Node, ReplicationError } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
-import type { FastifyReply } from "fastify";
 import { ServerError } from "../../error.ts";
 import { CatchUpWatch, type Joining, type ReadyWhen } from "../../members/catch-up-watch.ts";
+import type { Avoidance } from "../api.ts";
 
 /** For how long an answer serves those who send no token: anybody may ask them, and each look writes. */
 const KEPT_MS = 1000;
 /** Who has asked within this time will ask again: a load balancer. */
 const PROBED_MS = 60_000;
+const LOOK_MS = 50;
 
 /** Whether requests should be sent to this server. */
 export class Readiness {
@@ -15,6 +16,7 @@ export class Readiness {
   readonly catchUp: CatchUpWatch;
   #kept: Promise<unknown> | undefined;
   #probedAtMs = Number.NEGATIVE_INFINITY;
+  #looked: { readonly atMs: number; readonly avoidance?: Avoidance | undefined } = { atMs: Number.NEGATIVE_INFINITY };
   /** Set while a stop is near: whoever asks is to send nobody any more. */
   isDraining = false;
 
@@ -33,9 +35,17 @@ export class Readiness {
     this.#probedAtMs = performance.now();
   }
 
-  /** Tells a client if it should use another node. Proxies remove `Connection`, and browsers hide it. */
-  announce(reply: FastifyReply): void {
-    if (this.isDraining) void reply.headers({ connection: "close", "node-draining": "true" });
+  /** Why clients should use another node if they can. Each response asks, so an answer is kept for a moment. */
+  avoidance(): Avoidance | undefined {
+    const { health, membership } = this.#internals;
+    if (membership.phase === "removed" && membership.refusal() !== undefined) return "removed";
+    if (this.isDraining) return "draining";
+    const now = performance.now();
+    if (now - this.#looked.atMs > LOOK_MS) {
+      const cutOff = health.isCutOff() ? "cut-off" : undefined;
+      this.#looked = { atMs: now, avoidance: this.#reason() === undefined ? cutOff : "unready" };
+    }
+    return this.#looked.avoidance;
   }
 
   /** Fails with the reason why not: `CLOSED`, `NOT_READY`, `STORAGE_FAILED`. */
