@@ -157,6 +157,8 @@ const THROWING: Calls = {
   "PageOptions connectPage": (odd) =>
     connectPage(plus(odd, { credential: "ann", url: "ws://127.0.0.1:1", storage: memoryStorage() })),
   "SharedTabsOptions sharedTabs": (odd) => sharedTabs(odd),
+  "HttpDeleteOptions delete": (odd) => client.delete("a", odd),
+  "HttpListOptions list": (odd) => client.list(odd),
   "LiveMapOptions liveMap": (odd) => client.liveMap("a", odd),
   "HttpClientOptions createHttpClient": (odd) => createHttpClient(odd),
 };

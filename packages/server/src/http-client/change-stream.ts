@@ -1,14 +1,15 @@
 // One connection for the watches of many groups. A browser allows only six connections to a host over HTTP/1.1.
-import { abortable, backoffMs, pause } from "@coppice/storage/basics";
+import { abortable, backoffMs, onAbort, pause } from "@coppice/storage/basics";
 import type { WatchBody } from "../http/api.ts";
 import { HttpClientError } from "./error.ts";
 import { readEvents } from "./event-stream.ts";
+import { describeSilence } from "./failure.ts";
 import { type Fetch, chunksOf } from "./fetch.ts";
 import { describeForeignResponse, parseObject } from "./foreign-response.ts";
-import type { NodeChoice } from "./node-choice.ts";
+import { type NodeChoice, SEARCH_AGAIN_MS, avoidanceOf } from "./node-choice.ts";
 
-/** The server sends something every 15 seconds. */
-const SILENCE_MS = 40_000;
+/** The server sends something every 15 seconds. After so long without it, a map may be stale; after twice as long, the connection is lost. */
+const SILENCE_MS = 20_000;
 /** Keeps the URL and the headers within the limits of proxies and of the node. */
 const QUERY_LENGTH_MAX = 4000;
 const TOKENS_MAX = 16;
@@ -23,8 +24,18 @@ export interface Subscriber {
   /** Called for each connection. Returns at most `room` session tokens that the watch must wait for. */
   connecting(room: number): Iterable<string>;
   receive(event: string, body: WatchBody): void;
+  /** Whether the node has the header `Node-Avoid`, or is silent. */
+  doubt(isDoubted: boolean): void;
   /** After a final error, it must remove itself. */
   fail(error: HttpClientError, isFinal: boolean): void;
+}
+
+/** The state of one connection. */
+interface Link {
+  readonly url: string;
+  readonly signal: AbortSignal;
+  heardAtMs: number;
+  avoidance: string | undefined;
 }
 
 export function watchError(code: string, detail: string): HttpClientError {
@@ -78,26 +89,44 @@ export class ChangeStream {
     await pause(pauseMs, signal);
     if (signal.aborted) return;
     const url = await this.#nodes.choose(signal);
-    let timer: ReturnType<typeof setTimeout> | undefined;
     const lost = ({ code = "UNREACHABLE", detail = `${url} does not respond` }: WatchBody = {}): void => {
       if (signal.aborted) return;
+      // A node that lacks the cluster's data also lacks its tokens and rules, so a better one has the last word.
+      const mayErr =
+        link.avoidance === "unready" || (link.avoidance !== undefined && this.#nodes.hasAlternative(link.url));
+      const isFinal = FINAL.test(code) && !mayErr;
       if (url !== undefined) this.#nodes.leave(url);
       this.restart(backoffMs(this.#retries++, 100, 5000));
-      for (const subscriber of Array.from(this.#subscribers))
-        subscriber.fail(watchError(code, detail), FINAL.test(code));
+      for (const subscriber of Array.from(this.#subscribers)) subscriber.fail(watchError(code, detail), isFinal);
     };
-    const heard = (): void => {
-      clearTimeout(timer);
-      timer = setTimeout(lost, SILENCE_MS);
-    };
+    const link: Link = { url: url ?? "", signal, heardAtMs: performance.now(), avoidance: undefined };
     if (url === undefined) return lost({ detail: `no node is ready: ${this.#nodes.reasons}` });
-    heard();
-    lost(await this.#read(url, signal, heard).catch((error: unknown) => ({ detail: `${url}: ${String(error)}` })));
-    clearTimeout(timer);
+    if (signal.aborted) return;
+    const moved = (next: string): void => void (next === url || signal.aborted || this.restart());
+    this.#nodes.onMove.add(moved);
+    const timer = setInterval(() => {
+      if (performance.now() - link.heardAtMs > 2 * SILENCE_MS) lost();
+      else void this.#review(link);
+    }, SEARCH_AGAIN_MS);
+    onAbort(signal, () => {
+      this.#nodes.onMove.delete(moved);
+      clearInterval(timer);
+    });
+    lost(await this.#read(link).catch((error: unknown) => ({ detail: `${url} ${describeSilence(error)}` })));
+  }
+
+  /** Tells the subscribers whether the node is in doubt, and then looks for a better one. */
+  async #review({ url, signal, heardAtMs, avoidance }: Link): Promise<void> {
+    const isDoubted = avoidance !== undefined || performance.now() - heardAtMs > SILENCE_MS;
+    for (const subscriber of Array.from(this.#subscribers)) subscriber.doubt(isDoubted);
+    if (!isDoubted) return;
+    this.#nodes.doubt(url);
+    await this.#nodes.choose(signal);
   }
 
   /** Resolves with the problem that has ended the connection. */
-  async #read(url: string, signal: AbortSignal, heard: () => void): Promise<WatchBody | undefined> {
+  async #read(link: Link): Promise<WatchBody | undefined> {
+    const { url, signal } = link;
     const headers: Record<string, string> = {
       authorization: `Bearer ${await abortable(this.#token(url), signal)}`.trim(),
     };
@@ -108,9 +137,19 @@ export class ChangeStream {
     // Browsers make a request wait while their cache holds an unfinished response for the same URL.
     const request = { headers, signal, redirect: "error", cache: "no-store" } as const;
     const response = await this.#fetch.call(undefined, `${url}/v1/watches?changes=true${this.#query()}`, request);
+    link.avoidance = avoidanceOf(response);
     if (!response.ok || response.body === null)
       return { ...describeForeignResponse(url, response.status), ...parseObject(await response.text()) };
-    for await (const { event, data } of readEvents(chunksOf(response, heard))) {
+    // A better node must be chosen before this one's data replaces that of the maps.
+    await this.#review(link);
+    const onComment = (text: string): void => {
+      const [, avoidance] = /^Node-Avoid: (.+)/.exec(text) ?? [];
+      if (avoidance === undefined || signal.aborted) return;
+      link.avoidance = avoidance === "none" ? undefined : avoidance;
+      void this.#review(link);
+    };
+    const chunks = chunksOf(response, () => (link.heardAtMs = performance.now()));
+    for await (const { event, data } of readEvents(chunks, onComment)) {
       if (signal.aborted) break;
       const body = JSON.parse(data) as WatchBody;
       const { id, code = "", detail = "" } = body;

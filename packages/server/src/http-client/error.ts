@@ -7,6 +7,8 @@ export interface WriteState {
   /** The node that has, or may have, applied it: the only one where it may be repeated. */
   url: string | undefined;
   readonly idempotencyKey: string | undefined;
+  readonly ifMatch?: string | undefined;
+  readonly ifNoneMatch?: string | undefined;
 }
 
 /**
@@ -20,6 +22,10 @@ export class HttpClientError extends Error {
   readonly applied: boolean | undefined;
   readonly url: string | undefined;
   readonly idempotencyKey: string | undefined;
+  /** The condition of the write, so that a repetition with the error as its options keeps it. */
+  declare readonly ifMatch?: string;
+  /** As `ifMatch`. */
+  declare readonly ifNoneMatch?: string;
 
   constructor(code: string, message: string, state: WriteState, options?: ErrorOptions) {
     super(state.applied === undefined ? `${message}; it is not known whether the write was applied` : message, options);
@@ -27,5 +33,7 @@ export class HttpClientError extends Error {
     this.applied = state.applied;
     this.url = state.url;
     this.idempotencyKey = state.idempotencyKey;
+    if (state.ifMatch !== undefined) this.ifMatch = state.ifMatch;
+    if (state.ifNoneMatch !== undefined) this.ifNoneMatch = state.ifNoneMatch;
   }
 }

@@ -6,7 +6,10 @@ export interface ServerEvent {
 }
 
 /** Reads server-sent events (WHATWG HTML, 9.2) from the chunks of a body. Ends with the body. */
-export async function* readEvents(body: AsyncIterable<Uint8Array>): AsyncGenerator<ServerEvent, void, undefined> {
+export async function* readEvents(
+  body: AsyncIterable<Uint8Array>,
+  onComment?: (text: string) => void,
+): AsyncGenerator<ServerEvent, void, undefined> {
   const decoder = new TextDecoder();
   let rest = "";
   let event = "message";
@@ -28,6 +31,7 @@ export async function* readEvents(body: AsyncIterable<Uint8Array>): AsyncGenerat
       } else if (field === "event") event = value;
       else if (field === "id") id = value;
       else if (field === "data") data.push(value);
+      else if (field === "") onComment?.(value);
     }
   }
 }

@@ -41,10 +41,11 @@ test(
     await expect(client.write("c/1", { ...INCREMENT, ack: { replicas: 1 }, timeoutMs: 10 })).rejects.toMatchObject({
       code: "TIMEOUT",
       applied: true,
+      url: a.gateway.url,
     });
     await a.gateway.drain(0);
-    expect(await client.write("c/1", INCREMENT)).toMatchObject({ value: 3, replayed: false });
-    const { sessionToken } = await client.write("c/1", INCREMENT);
+    const { sessionToken, value: count } = await client.write("c/1", INCREMENT);
+    expect(count).toBe(1);
     expect(await client.read("c/1", { sessionToken })).toMatchObject({ value: 1 });
 
     const alone = createHttpClient({ urls: [a.gateway.url], token: TOKEN, timeoutMs: 50 });

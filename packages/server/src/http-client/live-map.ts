@@ -28,16 +28,13 @@ export interface LiveMapOptions {
   readonly order?: "map" | "key";
 }
 
-/** Gets the node of each attempt, and the client's next node after a failure. Undefined stands for another server of a fleet. */
-export type OnNode = (url: string | undefined) => void;
-
 export interface LiveMapEnvironment {
   readonly stream: ChangeStream;
   readonly timeoutMs: number;
   write(
     request: OperationsRequest,
     sessionToken: string | undefined,
-    onNode: OnNode,
+    onHeld: () => void,
   ): Promise<{ readonly sessionToken: string | undefined }>;
 }
 
@@ -61,6 +58,9 @@ export class LiveMap<Value = unknown> {
   status: "connecting" | "live" | "closed" = "connecting";
   /** Why the connection was lost, or why the map has closed itself. */
   error: HttpClientError | undefined;
+  /** Whether the map may lack writes of others: it is not `live`, or its node is silent, unready, draining or cut off. */
+  mayBeStale: boolean = true;
+  #isDoubted = false;
   readonly #environment: LiveMapEnvironment;
   readonly #options: LiveMapOptions;
   readonly #subscriber: Subscriber;
@@ -74,7 +74,7 @@ export class LiveMap<Value = unknown> {
   #type: string | undefined;
   readonly #line: WriteLine;
   /** By key, the oldest first. One token for the map would make every key wait for a write that only a dead node has. */
-  readonly #tokens = new Map<string, Readonly<Record<"sessionToken" | "url", string | undefined>>>();
+  readonly #tokens = new Map<string, string | undefined>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** Use `HttpClient.liveMap`. */
@@ -90,6 +90,7 @@ export class LiveMap<Value = unknown> {
       digest: "",
       connecting: (room) => this.#connecting(room),
       receive: (event, body) => this.#receive(event, body),
+      doubt: (isDoubted) => this.#doubt(isDoubted),
       fail: (error, isFinal) => this.#fail(error, isFinal),
     };
     environment.stream.add(this.#subscriber);
@@ -115,7 +116,7 @@ export class LiveMap<Value = unknown> {
   };
 
   /**
-   * Calls `fn` with the keys that may have changed, or with none for a change of `status`. Returns a function that
+   * Calls `fn` with the keys that may have changed, or with none for a change of `status` or `mayBeStale`. Returns a function that
    * unsubscribes. It needs no `this`.
    */
   readonly subscribe = (fn: (keys: readonly string[]) => void): (() => void) => {
@@ -153,7 +154,7 @@ export class LiveMap<Value = unknown> {
 
   /** Ends the watch; idempotent. Earlier writes are still sent. */
   close(): void {
-    this.status = "closed";
+    [this.status, this.mayBeStale] = ["closed", true];
     clearTimeout(this.#timer);
     this.#environment.stream.remove(this.#subscriber);
     this.#changed([]);
@@ -177,17 +178,13 @@ export class LiveMap<Value = unknown> {
     const request = { ...this.#options, type: this.#options.type ?? this.#type ?? "lwwmap", operations };
     write.isSeen = false;
     const tokens = this.#tokens;
-    const former = tokens.get(write.key);
-    let url = former?.url;
     let timer: ReturnType<typeof setTimeout> | undefined;
     try {
-      const { sessionToken } = await this.#environment.write(request, former?.sessionToken, (next) => {
-        if (next !== (url ?? next)) timer ??= setTimeout(stepAside, PASS_MS);
-        url = next;
+      const { sessionToken } = await this.#environment.write(request, tokens.get(write.key), () => {
+        timer ??= setTimeout(stepAside, PASS_MS);
       });
       tokens.delete(write.key);
-      if (tokens.set(write.key, { sessionToken, url }).size > TOKENS_MAX)
-        tokens.delete(tokens.keys().next().value as string);
+      if (tokens.set(write.key, sessionToken).size > TOKENS_MAX) tokens.delete(tokens.keys().next().value as string);
       write.isStored = true;
       if (write.isSeen || this.#shows(write)) this.#drop(write);
       else this.#confirmLater();
@@ -233,7 +230,7 @@ export class LiveMap<Value = unknown> {
     const tokens = new Set<string>();
     this.#isReady = false;
     for (const write of this.#stored()) {
-      const token = this.#tokens.get(write.key)?.sessionToken;
+      const token = this.#tokens.get(write.key);
       if (token !== undefined && tokens.size < room) tokens.add(token);
       write.isAwaited = token === undefined || tokens.has(token);
     }
@@ -243,7 +240,7 @@ export class LiveMap<Value = unknown> {
   #receive(event: string, { digest = "", type, value = {}, changes }: WatchBody): void {
     if (this.status === "closed") return;
     if (event === "ready") {
-      [this.status, this.error, this.#isReady] = ["live", undefined, true];
+      [this.status, this.error, this.#isReady, this.mayBeStale] = ["live", undefined, true, this.#isDoubted];
       for (const write of this.#stored()) if (write.isAwaited) this.#drop(write);
       this.#confirmLater();
       return this.#changed([]);
@@ -274,9 +271,17 @@ export class LiveMap<Value = unknown> {
     });
   }
 
+  #doubt(isDoubted: boolean): void {
+    this.#isDoubted = isDoubted;
+    // At a new node, the map is current only after `ready`.
+    if (this.mayBeStale === isDoubted || !(isDoubted || this.#isReady)) return;
+    this.mayBeStale = isDoubted;
+    this.#changed([]);
+  }
+
   #fail(error: HttpClientError, isFinal: boolean): void {
     if (this.status === "closed") return;
-    [this.status, this.error, this.#isReady] = ["connecting", error, false];
+    [this.status, this.error, this.#isReady, this.mayBeStale] = ["connecting", error, false, true];
     this.#forgetLost(error);
     if (!isFinal) return this.#changed([]);
     const keys = [...this.snapshot().keys()];

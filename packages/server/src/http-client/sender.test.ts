@@ -22,7 +22,7 @@ async function start(options: Partial<GatewayOptions> = {}, send: typeof nodeFet
       const route = /\w+(?=$|\?)/.exec(url)?.[0] ?? "";
       if (route !== "ready") routes.push(route);
       const meddle = route === "batch" ? meddlers.shift() : undefined;
-      return meddle?.((path = "") => send(url + path, init)) ?? send(url, init);
+      return meddle?.((path = "") => send(url.replace("/batch", `/batch${path}`), init)) ?? send(url, init);
     },
   });
   const increments = (length: number) => Promise.all(Array.from({ length }, () => client.write("c", INCREMENT)));
@@ -83,7 +83,7 @@ test("a batch that was not sent goes to the next node, as do the calls after a d
   await drained.a.gateway.drain(0);
   await drained.increments(2);
   await drained.increments(3);
-  expect(drained.counts()).toEqual([4, 3]);
+  expect(drained.counts()).toEqual([2, 5]);
 });
 
 test.for<Meddler>([(send) => send("-unknown"), async () => new Response("<html>", { status: 403 })])(

@@ -1,0 +1,160 @@
+// The rules of a change of node, one at a time. The members' checker combines them, with real daemons.
+/** @module-tag deep */
+import { lwwMap } from "@coppice/crdt";
+import { createMemoryNetwork } from "@coppice/replication";
+import { expect, onTestFinished, test } from "vitest";
+import { type Served, TOKEN, serve } from "../http/gateway.test-support.ts";
+import { connectionFailure } from "./failure.ts";
+import { type HttpClientError, type HttpClientOptions, createHttpClient } from "./index.ts";
+
+const set = (key: string, value: unknown) => ({ type: "lwwmap", operations: [{ op: "set", args: [key, value] }] });
+const remove = (key: string) => ({ type: "lwwmap", operations: [{ op: "delete", args: [key] }] });
+const valueAt = async ({ node }: Served) => (await node.open("m", lwwMap())).value();
+const avoidanceAt = async ({ call }: Served) => (await call("GET", "/v1/ready")).headers["node-avoid"];
+
+async function cluster(options: Partial<HttpClientOptions> = {}) {
+  const network = createMemoryNetwork();
+  const start = (name: string) => serve({}, { transport: network.transport(name), onNotice: () => {} });
+  const [a, b, c] = [await start("a"), await start("b"), await start("c")];
+  await Promise.all([b.node.connect("memory:/a"), c.node.connect("memory:/a"), c.node.connect("memory:/b")]);
+  for (const each of [a, b, c]) await expect.poll(() => avoidanceAt(each)).toBeUndefined();
+  const client = createHttpClient({ urls: [a, b, c].map(({ gateway }) => gateway.url), token: TOKEN, ...options });
+  await client.write("m", { ...set("old", 1), ack: { replicas: 2 } });
+  const silence = () => ["b", "c"].forEach((other) => network.partition("a", other));
+  const cut = async () => {
+    silence();
+    for (const other of ["b", "c"]) network.reset("a", other);
+    await expect.poll(() => avoidanceAt(a)).toBe("cut-off");
+  };
+  return { network, a, b, c, client, silence, cut };
+}
+
+test.for([false, true])("a node that is cut off gets no further call, with batch %s", async (batch) => {
+  const { a, b, client, cut } = await cluster({ batch });
+  await cut();
+  await Promise.all(["x", "y"].map((key) => client.write("m", { ...set(key, 1), ack: { replicas: 1 } })));
+  expect([await valueAt(a), await valueAt(b)]).toEqual([{ old: 1 }, { old: 1, x: 1, y: 1 }]);
+  expect((await a.call("GET", "/v1/groups/none", { token: "wrong" })).headers["node-avoid"]).toBe("cut-off");
+});
+
+test("without a better node, calls and maps stay and work; they move once there is one", async () => {
+  const { network, a, b, c, client, cut } = await cluster();
+  const map = client.liveMap("m");
+  onTestFinished(() => map.close());
+  await map.ready();
+  expect(map.mayBeStale).toBe(false);
+  network.partition("b", "c");
+  network.reset("b", "c");
+  for (const other of ["b", "c"]) (network.partition("a", other), network.reset("a", other));
+  await cut();
+  for (const each of [b, c]) await expect.poll(() => avoidanceAt(each)).toBe("cut-off");
+  await expect.poll(() => [map.status, map.mayBeStale]).toEqual(["live", true]);
+  await client.write("m", set("alone", 1));
+  await expect.poll(() => map.get("alone")).toBe(1);
+  expect(await client.read("m", { key: "alone" })).toMatchObject({ value: 1 });
+  network.heal("b", "c");
+  await c.node.connect("memory:/b");
+  await (await c.node.open("m", lwwMap())).mutate((entries) => entries.set("new", 1));
+  await expect.poll(() => [map.get("new"), map.mayBeStale]).toEqual([1, false]);
+  expect(await avoidanceAt(a)).toBe("cut-off");
+});
+
+test("a removal follows its write to the node that is cut off, and other writes do not", async () => {
+  const { network, a, b, client, silence, cut } = await cluster();
+  silence();
+  await client.write("m", set("job", 1));
+  const { sessionToken } = await client.write("m", set("beat", 1));
+  await cut();
+  await client.write("m", { operations: set("beat", 2).operations });
+  await client.write("m", remove("old"));
+  await client.write("m", remove("job"));
+  expect([await valueAt(a), await valueAt(b)]).toEqual([{ old: 1, beat: 1 }, { beat: 2 }]);
+  expect(await client.read("m", { key: "beat", sessionToken })).toMatchObject({ value: 1 });
+  network.heal();
+  await b.node.connect("memory:/a");
+  for (const each of [a, b]) await expect.poll(() => valueAt(each)).toEqual({ beat: 2 });
+});
+
+test("a removal whose write is only at a dead node fails once, and says why", async () => {
+  const { a, client, silence } = await cluster({ timeoutMs: 10_000 });
+  silence();
+  await client.write("m", set("job", 1));
+  await a.gateway.close();
+  await client.read("m");
+  const message = expect.stringContaining(`${a.gateway.url}, which took it`);
+  await expect(client.write("m", remove("job"))).rejects.toMatchObject({ code: "TIMEOUT", applied: false, message });
+  expect(await client.write("m", remove("job"))).toMatchObject({ results: [false] });
+});
+
+test("an empty replacement does not apply a retry that its predecessor has passed on", async () => {
+  let successor: Served | undefined;
+  let loses = false;
+  const { network, a, b, client } = await cluster({
+    fetch: async (url, options) => {
+      const response = await fetch(successor ? url.replace(a.gateway.url, successor.gateway.url) : url, options);
+      if (!loses) return response;
+      loses = false;
+      const fresh = await serve({}, { transport: network.transport("d") });
+      await fresh.node.connect("memory:/b");
+      await fresh.node.caughtUp();
+      successor = fresh;
+      throw new TypeError("fetch failed", { cause: { code: "ECONNRESET" } });
+    },
+  });
+  const request = { type: "gcounter", operations: [{ op: "increment" }], ack: { replicas: 2 } };
+  loses = true;
+  const error = (await client.write("c", request).catch((thrown: unknown) => thrown)) as HttpClientError;
+  expect(error).toMatchObject({ code: "IDEMPOTENCY_KEY_LOST", applied: undefined });
+  await expect(client.write("c", request, error)).rejects.toMatchObject({ code: "IDEMPOTENCY_KEY_LOST" });
+  expect((await b.call("GET", "/v1/groups/c/value")).body).toMatchObject({ value: 1 });
+});
+
+test.for([true, false])("Connection: close moves a client only if the node is not ready: %s", async (isReady) => {
+  const asked: string[] = [];
+  const client = createHttpClient({
+    urls: ["http://a", "http://b"],
+    token: TOKEN,
+    fetch: async (url) => {
+      asked.push(url);
+      if (!url.endsWith("/ready")) return Response.json({ value: url[7] }, { headers: { connection: "close" } });
+      return Response.json({}, { status: isReady || asked.length === 1 || url[7] === "b" ? 200 : 503 });
+    },
+  });
+  await client.read("m");
+  await expect.poll(() => asked.length).toBe(3);
+  await expect.poll(async () => (await client.read("m")).value).toBe(isReady ? "a" : "b");
+  expect(asked.some((url) => url[7] === "b")).toBe(!isReady);
+});
+
+test.for([
+  [{ code: "EHOSTUNREACH", syscall: "connect" }, false],
+  [{ code: "ETIMEDOUT", errors: [{ code: "ENETUNREACH", syscall: "connect" }, { code: "ECONNREFUSED" }] }, false],
+  [{ code: "DEPTH_ZERO_SELF_SIGNED_CERT" }, false],
+  [{ code: "EHOSTUNREACH", syscall: "read" }, undefined],
+] as const)("after the failure %j, applied is %s", ([cause, applied]) => {
+  expect(connectionFailure("http://a", new TypeError("fetch failed", { cause })).applied).toBe(applied);
+});
+
+test.for([false, true])("quorum reads, conditions, deletion and listing, with batch %s", async (batch) => {
+  const { client } = await cluster({ batch });
+  const [{ digest }] = await Promise.all([client.read("m", { consistency: 2 }), client.read("m", { consistency: 1 })]);
+  await expect(client.read("m", { consistency: "majority" })).rejects.toMatchObject({ code: "NO_MEMBERSHIP" });
+  const failed = { code: "PRECONDITION_FAILED", applied: false };
+  const rivals = [1, 2].map((value) => client.write("m", set("k", value), { ifMatch: digest }));
+  expect(await Promise.allSettled(rivals)).toEqual(
+    expect.arrayContaining([
+      expect.objectContaining({ status: "fulfilled" }),
+      { status: "rejected", reason: expect.objectContaining({ ...failed, ifMatch: digest }) },
+    ]),
+  );
+  await expect(client.write("m", set("k", 3), { ifNoneMatch: "*" })).rejects.toMatchObject(failed);
+  await expect(client.delete("m", { ifMatch: digest })).rejects.toMatchObject(failed);
+  await Promise.all([client.delete("m"), client.delete("m")]);
+  await expect(client.read("m")).rejects.toMatchObject({ code: "GROUP_DELETED" });
+  await expect(client.delete("none")).rejects.toMatchObject({ code: "UNKNOWN_GROUP" });
+  const ids = Array.from({ length: batch ? 1001 : 3 }, (_, index) => `t/a&b ${String(index).padStart(4, "0")}`);
+  await Promise.all([...ids, "u"].map((id) => client.write(id, set("k", 1), { ifNoneMatch: "*" })));
+  const listed = [];
+  for await (const { id } of client.list({ prefix: "t/" })) listed.push(decodeURIComponent(id));
+  expect(listed).toEqual(ids);
+});

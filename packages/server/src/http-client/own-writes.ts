@@ -1,0 +1,87 @@
+// Remembers which node has acknowledged a client's writes, so that its later calls can follow them at another node.
+import type { OperationsRequest } from "../http/api.ts";
+
+type Operation = OperationsRequest["operations"][number];
+
+/** The keys of a group that a call concerns; undefined for all of it. */
+export type Keys = readonly string[] | undefined;
+
+export interface OwnWrite {
+  readonly sessionToken: string;
+  /** The node that has acknowledged it, and when, by `performance.now`. */
+  readonly url: string;
+  readonly atMs: number;
+  /** Another node that is known to have it. */
+  holder?: string;
+  /** Set once calls have stopped waiting for it. */
+  isAbandoned?: boolean;
+}
+
+const SLOTS_MAX = 10_000;
+/** A node's later token covers its earlier ones, but the responses to concurrent writes can overtake each other. */
+const TOKENS_PER_NODE = 3;
+
+/** One token for each group would make all its keys wait for a write that only a dead node has. */
+export class OwnWrites {
+  /** For each group: its last writes, those that concern all of it, and those of each key. The least recently written come first. */
+  readonly #slots = new Map<string, OwnWrite[]>();
+
+  record(group: string, keys: Keys, url: string, sessionToken: string): void {
+    const write: OwnWrite = { sessionToken, url, atMs: performance.now() };
+    for (const slot of [...(keys?.map((key) => keySlot(group, key)) ?? [wholeSlot(group)]), lastSlot(group)]) {
+      const former = this.#slots.get(slot)?.filter(({ holder, isAbandoned }) => holder !== url && !isAbandoned) ?? [];
+      const here = former.filter((each) => each.url === url).slice(1 - TOKENS_PER_NODE);
+      this.#slots.delete(slot);
+      this.#slots.set(slot, [...former.filter((each) => each.url !== url), ...here, write]);
+    }
+    for (const slot of this.#slots.keys()) if (this.#slots.size <= SLOTS_MAX || !this.#slots.delete(slot)) break;
+  }
+
+  /** The writes of these keys that the node at `url` may lack, in one list for each node that has acknowledged some. */
+  missingAt(url: string, group: string, keys: Keys): OwnWrite[][] {
+    const slots =
+      keys === undefined ? [lastSlot(group)] : [wholeSlot(group), ...keys.map((key) => keySlot(group, key))];
+    const writes = new Set(slots.flatMap((slot) => this.#slots.get(slot) ?? []));
+    const missing = [...writes].filter((write) => write.url !== url && write.holder !== url && !write.isAbandoned);
+    missing.sort((a, b) => b.atMs - a.atMs);
+    return [...new Set(missing.map((write) => write.url))].map((from) => missing.filter((write) => write.url === from));
+  }
+}
+
+/** The header for the writes of one node, the latest first. */
+export function tokensOf(writes: readonly OwnWrite[]): string {
+  return [...new Set(writes.slice(0, TOKENS_PER_NODE).map(({ sessionToken }) => sessionToken))].join(", ");
+}
+
+const lastSlot = (group: string): string => `last ${group}`;
+const wholeSlot = (group: string): string => `whole ${group}`;
+const keySlot = (group: string, key: string): string => `${group.length} ${group}${key}`;
+
+/** The node checks the request, so here it may have any form. */
+const operationsOf = ({ operations }: OperationsRequest): readonly Partial<Operation>[] =>
+  Array.isArray(operations) ? operations.map((operation: Operation | null) => operation ?? {}) : [];
+
+export function keysOf(request: OperationsRequest): Keys {
+  const keys = operationsOf(request).map(({ op, args, path }): unknown => {
+    const step = path?.[0];
+    if (step !== undefined) return typeof step === "string" ? step : step?.key;
+    const isKeyed = op === "add" || op === "delete" || (op === "set" && args?.length === 2);
+    return isKeyed ? args?.[0] : undefined;
+  });
+  // A number may be the index of a list, which depends on all elements.
+  return keys.every((key) => typeof key === "string") ? [...new Set(keys)] : undefined;
+}
+
+/**
+ * Whether a write has the same effect at a node that lacks earlier ones: it adds, or it wins by its later time.
+ *
+ * @param type the group's type, if the request does not state it
+ */
+export function isSelfContained(request: OperationsRequest, type: string | undefined = request.type): boolean {
+  return operationsOf(request).every(({ op, path }) => {
+    if (op === "increment" || op === "decrement" || op === "add") return true;
+    const step = path?.at?.(-1);
+    const target = step === undefined ? type : typeof step === "string" ? undefined : step?.type;
+    return op === "set" && (target === "lww" || target === "lwwmap");
+  });
+}
