@@ -45,7 +45,6 @@ test("without a better node, calls and maps stay and work; they move once there 
   expect(map.mayBeStale).toBe(false);
   network.partition("b", "c");
   network.reset("b", "c");
-  for (const other of ["b", "c"]) (network.partition("a", other), network.reset("a", other));
   await cut();
   for (const each of [b, c]) await expect.poll(() => avoidanceAt(each)).toBe("cut-off");
   await expect.poll(() => [map.status, map.mayBeStale]).toEqual(["live", true]);
