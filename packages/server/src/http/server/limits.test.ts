@@ -91,12 +91,17 @@ test("who sends a body that is too large hears so, however it is sent, and may g
   const size = 8_000_000;
   const body = "x".repeat(size);
   const chunked = `Transfer-Encoding: chunked\r\n\r\n${size.toString(16)}\r\n${body}\r\n0\r\n\r\n`;
-  for (const rest of [`Content-Length: ${size}\r\n\r\n${body}`, chunked]) {
+  const whole = `Content-Length: ${size}\r\n\r\n${body}`;
+  for (const [rest, what] of [
+    [whole, `body of ${size} bytes`],
+    [chunked, "body"],
+  ]) {
     const socket = raw(served);
     let heard = "";
     socket.on("data", (data: Buffer) => (heard += data.toString()));
     socket.write(`POST /v1/groups/a/operations HTTP/1.1\r\n${head}${rest}GET /v1/live HTTP/1.1\r\n${head}\r\n`);
     await expect.poll(() => heard).toMatch(/^HTTP\/1.1 413 [^]*BODY_TOO_LARGE[^]*HTTP\/1.1 200 /);
+    expect(heard).toContain(`the ${what} is over this server's limit of 1000 bytes (--http-body-bytes-max)`);
   }
 });
 

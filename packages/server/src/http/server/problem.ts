@@ -153,12 +153,8 @@ function fromFastify(error: Partial<FastifyError>): Problem | undefined {
   if (error.validation !== undefined) {
     return problem("INVALID_REQUEST", describeSchemaErrors(error.validation, error.validationContext ?? "body"));
   }
-  if (error.code === "FST_ERR_CTP_BODY_TOO_LARGE") {
-    return problem(
-      "BODY_TOO_LARGE",
-      "the body is over this server's limit (--http-body-bytes-max): send less at a time",
-    );
-  }
+  if (error.code === "FST_ERR_CTP_BODY_TOO_LARGE")
+    return problem("BODY_TOO_LARGE", "the body is over this server's limit (--http-body-bytes-max)");
   if (error.code === "FST_ERR_CTP_INVALID_MEDIA_TYPE") return problem("UNSUPPORTED_MEDIA_TYPE", message);
   const status = error.statusCode ?? 500;
   return status >= 400 && status < 500 ? problem("INVALID_REQUEST", message) : undefined;
