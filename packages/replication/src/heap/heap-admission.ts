@@ -39,6 +39,10 @@ export class HeapAdmission implements LoadAdmission {
     this.messages = new HeldMessages(driver, this);
   }
 
+  get room(): Room {
+    return this.#room;
+  }
+
   /** From here on, the idle groups of this node give way to any load in the thread. */
   start(): void {
     const { core, onStop } = this.#driver;

@@ -10,6 +10,7 @@ import type { GroupEngine } from "../core/group/engine.ts";
 import { Bucket } from "../core/peers/peer-meter.ts";
 import { ReplicationError } from "../error.ts";
 import type { HeapAdmission } from "../heap/heap-admission.ts";
+import type { Room } from "../heap/room.ts";
 import type { Driver } from "../node/driver.ts";
 import { known } from "../node/groups.ts";
 import { hasLifetime } from "../node/settings.ts";
@@ -44,6 +45,11 @@ export class UserWrites {
 
   get #admission(): HeapAdmission | undefined {
     return this.#driver.core.table.admission as HeapAdmission | undefined;
+  }
+
+  /** Undefined where the heap is not watched. */
+  get room(): Room | undefined {
+    return this.#admission?.room;
   }
 
   /** Calls `write` once the heap has room for a request of so many bytes, also one without a user. Rejects with `MEMORY_SHORT`. */

@@ -30,7 +30,15 @@ function markUnreadable(request: string): string {
     parseExactJson(request);
     return request;
   } catch (error) {
-    return JSON.stringify({ $unreadable: jsonTrouble(error) });
+    // Its permission is checked first, as that of a single request is.
+    const { group, read, write } = JSON.parse(request) as Record<string, unknown>;
+    const [name, $unreadable] = [typeof group === "string" ? group : undefined, jsonTrouble(error)];
+    return JSON.stringify({
+      group: name,
+      ...(read !== undefined && { read: {} }),
+      ...(write !== undefined && { write: {} }),
+      $unreadable,
+    });
   }
 }
 

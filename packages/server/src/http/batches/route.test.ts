@@ -1,15 +1,19 @@
 import { once } from "node:events";
-import { request } from "node:http";
+import { type IncomingMessage, request } from "node:http";
+import { createInterface } from "node:readline";
 import { gCounter, lwwMap } from "@coppice/crdt";
 import { type Access, checkEntries } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
 import { memoryFleet } from "@coppice/storage/fleet";
-import { expect, test, vi } from "vitest";
-import { READ_TOKEN, TOKEN, serve } from "../gateway.test-support.ts";
+import { expect, onTestFinished, test, vi } from "vitest";
+import type { BatchResult } from "../api.ts";
+import { READ_TOKEN, type Served, TOKEN, serve } from "../gateway.test-support.ts";
 import { batch, resultsOf } from "./batch.test-support.ts";
+import { ResultLines } from "./result-lines.ts";
 
 const INCREMENT = { type: "gcounter", operations: [{ op: "increment" }] };
 const set = (value: unknown) => ({ type: "lwwmap", operations: [{ op: "set", args: ["k", value] }] });
+const get = (key: string) => ({ operations: [{ op: "get", args: [key] }] });
 const outcomes = (results: readonly { status: number; body?: unknown }[]) =>
   results.map(({ status, body }) => (body as { code?: string } | undefined)?.code ?? status);
 
@@ -56,10 +60,7 @@ test.for(
       const { refusals } = (await call("GET", "/v1/dashboard/refusals")).body as { refusals: { group: string }[] };
       expect(served.errors).toEqual([]);
       return {
-        // Which of two mistakes is reported first may differ.
-        outcomes: outcomes(results).map((each) =>
-          caller === "read" && /^INVALID_[GR]/.test(String(each)) ? "FORBIDDEN" : each,
-        ),
+        outcomes: outcomes(results),
         values: results.map(({ body }) => (body as { value?: unknown } | undefined)?.value),
         refused: new Set(refusals.map(({ group }) => group)),
         events: [...node.groups({ sorted: true })].map(({ id, events }) => [id, events]),
@@ -138,10 +139,14 @@ test("a number that would be rounded fails only its request", async () => {
   expect(lines.toSorted((a, b) => a.index - b.index)).toMatchObject([{ status: 200 }, refusal, { status: 200 }]);
 });
 
-test("large values of writes that wait for a peer hold up no other write", async () => {
+test.for(["values", "results"])("large %s of writes that wait for a peer hold up no other write", async (kind) => {
   const served = await serve();
   await (await served.node.open("large", lwwMap())).mutate((map) => map.set("old", "x".repeat(1_000_000)));
-  const write = { ...set(1), value: true, ack: { replicas: 1 }, timeoutMs: 60_000 };
+  const write = {
+    ...(kind === "values" ? { ...set(1), value: true } : get("old")),
+    ack: { replicas: 1 },
+    timeoutMs: 60_000,
+  };
   const waiting = Array.from({ length: 12 }, () => ({ group: "large", write }));
   const results = resultsOf(served, [...waiting, { group: "c", write: { ...INCREMENT, value: true } }]);
   expect((await results.next()).value).toMatchObject({ index: 12, status: 200 });
@@ -171,26 +176,70 @@ test("each request counts against the rate of its token, and a user's new groups
   ]);
 });
 
-test("large values are built only as fast as the caller reads them", { tags: "deep" }, async () => {
-  const served = await serve({ limits: { stalledMs: 3000 } });
-  const map = await served.node.open("large", lwwMap());
-  await map.mutate((each) => each.set("k", "x".repeat(1_000_000)));
-  const reads = (length: number) => Array.from({ length }, () => ({ group: "large", read: {} }));
-  expect(outcomes(await batch(served, reads(20)))).toEqual(reads(20).map(() => 200));
+const LARGE = {
+  reads: { read: {} },
+  writes: { write: get("k") },
+  "writes with values": { write: { operations: [{ op: "set", args: ["n", 1] }], value: true } },
+  "repeated writes": { write: get("k"), headers: { "idempotency-key": "one" } },
+};
 
-  const built = vi.spyOn(new NodeInternals(served.node).userWrites, "valueAt");
+/** Sends 100 requests with results of 1 MB, and reads nothing of the response. */
+async function unreadBatch(served: Served, each: object) {
+  const map = await served.node.open("large", lwwMap());
+  await map.mutate((mutator) => mutator.set("k", "x".repeat(1_000_000)));
+  await batch(served, [{ group: "large", ...each }]);
+  const opened = vi.spyOn(served.node, "open");
   const closed = vi.spyOn(Object.getPrototypeOf(map), "close");
   const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
-  const unread = request(`${served.gateway.url}/v1/batch`, { method: "POST", headers }).on("error", () => {});
-  try {
-    await once(unread.end(JSON.stringify({ requests: reads(1000) })), "response");
-    // The stalled reader is disconnected, which ends every request.
-    await expect.poll(() => closed.mock.calls.length).toBe(1000);
-    expect(built.mock.calls.length).toBeLessThan(100);
-  } finally {
-    closed.mockRestore();
-    unread.destroy();
-  }
+  const sent = request(`${served.gateway.url}/v1/batch`, { method: "POST", headers }).on("error", () => {});
+  onTestFinished(() => void (closed.mockRestore(), sent.destroy()));
+  const requests = Array.from({ length: 100 }, () => ({ group: "large", ...each }));
+  const [response] = (await once(sent.end(JSON.stringify({ requests })), "response")) as [IncomingMessage];
+  return { response, openHandles: () => opened.mock.calls.length - closed.mock.calls.length };
+}
+
+test.for(Object.entries(LARGE))(
+  "%s wait for a slow reader without a group or a result, and then succeed",
+  { tags: "deep" },
+  async ([, each]) => {
+    const served = await serve({ limits: { stalledMs: 3_600_000 } });
+    const built = vi.spyOn(ResultLines.prototype, "add");
+    onTestFinished(() => built.mockRestore());
+    const { response, openHandles } = await unreadBatch(served, each);
+    await expect.poll(openHandles).toBe(0);
+    // Nor do they hold their key.
+    expect(outcomes(await batch(served, [{ group: "large", ...each }]))).toEqual([200]);
+    expect(built.mock.calls.length).toBeLessThan(50);
+    const statuses: number[] = [];
+    for await (const line of createInterface(response)) statuses.push((JSON.parse(line) as BatchResult).status);
+    expect(statuses).toEqual(Array.from({ length: 100 }, () => 200));
+  },
+);
+
+test.for([false, true])(
+  "writes that have waited for room count once; in a fleet: %s",
+  { tags: "deep" },
+  async (inFleet) => {
+    const served = await serve({}, inFleet ? { fleet: memoryFleet().journal() } : {});
+    await batch(served, [{ group: "large", write: set("x".repeat(1_000_000)) }]);
+    const writes = Array.from({ length: 30 }, (_, index) => [
+      { group: "large", write: get("k") },
+      { group: `new-${index}`, write: INCREMENT, headers: { "if-none-match": "*", "idempotency-key": "one" } },
+      { group: "sum", write: INCREMENT },
+    ]).flat();
+    expect(outcomes(await batch(served, writes))).toEqual(writes.map(() => 200));
+    expect((await served.node.open("sum", gCounter)).value()).toBe(30);
+  },
+);
+
+test("a stalled reader is disconnected, which ends every request unbuilt", { tags: "deep" }, async () => {
+  const served = await serve({ limits: { stalledMs: 3000 } });
+  const built = vi.spyOn(new NodeInternals(served.node).userWrites, "valueAt");
+  const ended = vi.spyOn(ResultLines.prototype, "add");
+  onTestFinished(() => ended.mockRestore());
+  await unreadBatch(served, LARGE.reads);
+  await expect.poll(() => ended.mock.calls.length).toBe(101);
+  expect(built.mock.calls.length).toBeLessThan(50);
 });
 
 test("a read names its number of peers as a number or as in a query", async () => {

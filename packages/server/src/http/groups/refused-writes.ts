@@ -25,8 +25,10 @@ export function listFailedEdit(
   if (code === "UNSUPPORTED_VERSION" || code === "GROUP_RESTORED") listRefusal(context, grant, group, detail);
 }
 
-/** Lists a failed write if the gateway has refused it. */
-export function listRefusedWrite(context: RouteContext, grant: Grant, group: GroupId, error: unknown): void {
+/** Lists a failed write if the gateway has refused it, and `text` is the id of a group. */
+export function listRefusedWrite(context: RouteContext, grant: Grant, text: string, error: unknown): void {
+  const group = groupOf(text);
+  if (group === undefined) return;
   const { status, code, detail, applied } = toProblem(error);
   if (status < 500 && code !== "WRITE_REFUSED" && applied !== true) listRefusal(context, grant, group, detail);
 }
@@ -39,15 +41,15 @@ export function listRefusedRequests(app: FastifyInstance, context: RouteContext)
     const isWrite =
       needs !== "nothing" && needs.scope === "write" && needs.over === "group" && !url.includes("/presence");
     const grant = request.grant as Grant | undefined;
-    const group = isWrite ? groupOf(request.params) : undefined;
-    if (grant !== undefined && group !== undefined) listRefusedWrite(context, grant, group, error);
+    if (grant !== undefined && isWrite)
+      listRefusedWrite(context, grant, (request.params as { readonly id: string }).id, error);
     done();
   });
 }
 
-function groupOf(params: unknown): GroupId | undefined {
+function groupOf(text: string): GroupId | undefined {
   try {
-    return parseGroupId((params as { readonly id: string }).id);
+    return parseGroupId(text);
   } catch {
     return undefined;
   }

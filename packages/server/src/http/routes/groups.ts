@@ -213,6 +213,8 @@ function valueRoute(app: FastifyInstance, context: RouteContext): void {
       },
     },
     async ({ params, query, headers }, reply) => {
+      // Before the session token, as for a write and in a batch.
+      parseGroupId(params.id);
       const body = await readValue(context, params.id, query, headers, exchangeOf(reply, context.budgets));
       void reply.headers(REVALIDATED);
       return body ?? reply.code(304).send();
@@ -233,6 +235,7 @@ export async function readValue(
   const status = await consistency.find(text, grant);
   const read = (replica: AnyReplica): ValueBody | undefined => {
     grant.checkValid();
+    exchange.checkRoom();
     context.budgets?.work(grant.user);
     consistency.answer(exchange, () => replica.sessionToken());
     const digest = replica.digest();
@@ -243,7 +246,7 @@ export async function readValue(
     writingJson(() => exchange.meter?.(jsonBytes(value)));
     return { id: formatGroupId(status.id), type: status.type, digest, value };
   };
-  return await withReplica(context, status, (replica) => exchange.whenRoom(() => read(replica)));
+  return await withReplica(context, status, read);
 }
 
 /** After a crash, the digest and the counts of a group are final only once its journal has been replayed. */

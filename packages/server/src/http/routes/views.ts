@@ -7,6 +7,7 @@ import type { RouteContext } from "../groups/context.ts";
 import { Sessions } from "../groups/sessions.ts";
 import type { CheckedView, Views } from "../groups/views.ts";
 import { fromJson } from "../groups/wire-json.ts";
+import { checkResults } from "../server/response-size.ts";
 import { exactObject, partialObject, pathParameter } from "../server/schemas.ts";
 
 interface CallRequest {
@@ -106,9 +107,12 @@ export function viewRoutes(app: FastifyInstance, context: RouteContext, views: V
         const message = `the view ${view.name} failed, and may have made some of its writes: ${detail}`;
         throw new ServerError("VIEW_FAILED", message, { cause: error });
       });
-      await context.fleet?.checkAgain(grant).catch((error: unknown) => {
+      try {
+        await context.fleet?.checkAgain(grant);
+        checkResults(context.userWrites.room, result);
+      } catch (error) {
         throw view.permission === "read" ? error : new RequestFailure(error, { applied: true });
-      });
+      }
       return { result };
     },
   );

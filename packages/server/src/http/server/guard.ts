@@ -59,9 +59,9 @@ export interface BatchGuard {
   /** Throws `RATE_LIMITED`. */
   count(batch: FastifyRequest): void;
   /** For a token. Throws `FORBIDDEN` and `TOKEN_REVOKED`. */
-  authorize(grant: Grant, method: "GET" | "POST", id: GroupId): void;
+  authorize(grant: Grant, method: "GET" | "POST", group: () => GroupId): void;
   /** A user's grant ends with the right to its group, so each request gets its own. */
-  admitUser(batch: FastifyRequest, method: "GET" | "POST", id: GroupId, onEnd: OnEnd): Promise<Grant>;
+  admitUser(batch: FastifyRequest, method: "GET" | "POST", group: () => GroupId, onEnd: OnEnd): Promise<Grant>;
 }
 
 type RequestRates = Readonly<Record<"ofAddress" | "ofToken", (request: FastifyRequest) => void>>;
@@ -188,11 +188,11 @@ function batchGuard(options: GuardOptions, users: Users, rates: RequestRates): B
       rates.ofAddress(batch);
       rates.ofToken(batch);
     },
-    authorize: (grant, method, id) => authorize(grant, needs[method], () => id, options),
-    async admitUser(batch, method, id, onEnd) {
+    authorize: (grant, method, group) => authorize(grant, needs[method], group, options),
+    async admitUser(batch, method, group, onEnd) {
       const grant = await users.identify(tokenOf(batch) ?? "", batch, onEnd);
       if (grant === undefined) throw batch.grant.endReason;
-      await authorizeUser({ grant, method }, needs[method], () => id, options);
+      await authorizeUser({ grant, method }, needs[method], group, options);
       return grant;
     },
   };

@@ -1,13 +1,37 @@
-// oxlint-disable-next-line no-control-regex -- JSON writes each of these as six characters
-const ESCAPED = /[\0-\x07\x0b\x0e-\x1f]/;
+// oxlint-disable-next-line no-control-regex -- JSON escapes these
+const ESCAPED = /["\\\0-\x1f]/g;
+/** These take two characters, and the other escapes six. */
+const SHORT = '"\\\b\t\n\f\r';
 
 /** About how long the text of a JSON form is, without writing it. */
 export function jsonBytes(json: unknown): number {
-  if (typeof json === "string") return 3 + json.length * (ESCAPED.test(json) ? 6 : 1);
-  if (typeof json !== "object" || json === null) return 8;
+  return sumOver(json, ownBytes);
+}
+
+/** Adds up a measure of all values and keys in a JSON form. No recursion: a body may be nested deeper than the stack goes. */
+export function sumOver(json: unknown, measure: (part: unknown) => number): number {
+  let sum = 0;
+  const pending: object[] = [];
+  const add = (part: unknown): void => {
+    sum += measure(part);
+    if (typeof part === "object" && part !== null) pending.push(part);
+  };
+  add(json);
+  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+    if (Array.isArray(next)) for (const item of next) add(item);
+    else
+      for (const key of Object.keys(next)) {
+        add(key);
+        add((next as Record<string, unknown>)[key]);
+      }
+  }
+  return sum;
+}
+
+function ownBytes(part: unknown): number {
   // An object takes more memory than text.
-  let bytes = 16;
-  if (Array.isArray(json)) for (const item of json) bytes += jsonBytes(item);
-  else for (const key in json) bytes += jsonBytes(key) + jsonBytes((json as Record<string, unknown>)[key]);
+  if (typeof part !== "string") return typeof part === "object" && part !== null ? 16 : 8;
+  let bytes = 3 + part.length;
+  while (ESCAPED.test(part)) bytes += SHORT.includes(part.charAt(ESCAPED.lastIndex - 1)) ? 1 : 5;
   return bytes;
 }

@@ -2,6 +2,7 @@
 import { Ajv, type ValidateFunction } from "ajv";
 import type { FastifySchemaCompiler, FastifyServerOptions } from "fastify";
 import { ServerError } from "../../error.ts";
+import { TEXT_LENGTH_MAX } from "./response-size.ts";
 import { describeSchemaErrors } from "./schema-errors.ts";
 
 /**
@@ -30,8 +31,11 @@ function buildValidator(): FastifySchemaCompiler<object> {
 }
 
 /** The schemas of responses describe them; what leaves is the JSON of the value, whole. */
-function buildSerializer(): () => (data: unknown) => string {
-  return () => (data) => JSON.stringify(data);
+function buildSerializer(): () => (data: unknown) => string | Buffer {
+  return () => (data) => {
+    const text = JSON.stringify(data);
+    return text.length > TEXT_LENGTH_MAX ? Buffer.from(text) : text;
+  };
 }
 
 type Controller = NonNullable<FastifyServerOptions["schemaController"]>;

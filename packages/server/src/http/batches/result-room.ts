@@ -1,0 +1,64 @@
+// Bounds the memory of a batch's results. Otherwise a short request could ask for a thousand copies of a large value at once.
+import { oncePerTurn } from "../server/once-per-turn.ts";
+
+/** Above this, no further result is built. */
+const HELD_BYTES_MAX = 8 << 20;
+/** A request that has been woken counts as a result of this size until it has one, so that few load their groups in vain. */
+const EXPECTED_BYTES = 1 << 20;
+
+/** What a result waits for. The stages count separately, so that writes that wait for a peer hold up no read and no other group. */
+export type Stage = `unacknowledged in ${string}` | "unsent";
+
+/** What one request holds. */
+export interface Share {
+  stage: Stage;
+  bytes: number;
+}
+
+export class ResultRoom {
+  readonly #heldBytes = new Map<Stage, number>();
+  /** In order of arrival. */
+  readonly #waiting = new Map<Share, () => void>();
+  readonly #woken = new Set<Share>();
+  /** Not at once, because a write reports its size after each of its operations. */
+  readonly #wakeSoon = oncePerTurn(() => this.#wake());
+
+  /** Whether a request may build its result. */
+  admits({ stage, bytes }: Share): boolean {
+    return (
+      this.#held(stage) - bytes <= HELD_BYTES_MAX && (stage === "unsent" || this.#held("unsent") <= HELD_BYTES_MAX)
+    );
+  }
+
+  /** Sets what a request holds. */
+  hold(share: Share, bytes: number, stage: Stage = share.stage): void {
+    this.#heldBytes.set(share.stage, this.#held(share.stage) - share.bytes);
+    this.#heldBytes.set(stage, this.#held(stage) + bytes);
+    share.stage = stage;
+    share.bytes = bytes;
+    this.#woken.delete(share);
+    if (this.#waiting.size > 0) this.#wakeSoon();
+  }
+
+  /** Gives back what the request holds, and resolves when it should try again. It must then call `hold` or `wait`. */
+  wait(share: Share): Promise<void> {
+    return new Promise((resolve) => {
+      this.#waiting.set(share, resolve);
+      this.hold(share, 0);
+    });
+  }
+
+  #held(stage: Stage): number {
+    return this.#heldBytes.get(stage) ?? 0;
+  }
+
+  #wake(): void {
+    for (const [share, wake] of this.#waiting) {
+      if (this.#held("unsent") + EXPECTED_BYTES * this.#woken.size > HELD_BYTES_MAX) return;
+      if (!this.admits(share)) continue;
+      this.#waiting.delete(share);
+      this.#woken.add(share);
+      wake();
+    }
+  }
+}
