@@ -89,7 +89,7 @@ test("results that each fit are sent, however many are asked for at once", async
 test("the result of a view has the same limit", async () => {
   const module = join(await temporaryDirectory(), "views.mjs");
   const view = '(name) => ({ name, permission: name, kind: "batch", handler: (params) => params.map(() => text) })';
-  await writeFile(module, `const text = "x".repeat(900_000); export default ["read", "write"].map(${view});`);
+  await writeFile(module, `const text = "x".repeat(900_000); export const views = ["read", "write"].map(${view});`);
   const { call } = await start(1, "--views", module);
   const params = times(1000, () => 0);
   expect(await call("views/read", { params })).toMatchObject(REFUSED);

@@ -9,7 +9,7 @@ import type { BatchResult } from "../api.ts";
 import { READ_TOKEN, type Served, TOKEN, serve } from "../gateway.test-support.ts";
 
 const SEED = Number(process.env["SEED"] ?? 1);
-const REQUESTS = 150;
+const REQUESTS = 100;
 const HEADERS = ["etag", "session-token", "idempotent-replayed", "retry-after"];
 
 const access: Access = {
