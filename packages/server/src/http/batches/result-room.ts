@@ -32,11 +32,11 @@ export class ResultRoom {
 
   /** Sets what a request holds. */
   hold(share: Share, bytes: number, stage: Stage = share.stage): void {
-    this.#heldBytes.set(share.stage, this.#held(share.stage) - share.bytes);
-    this.#heldBytes.set(stage, this.#held(stage) + bytes);
+    this.#add(share.stage, -share.bytes);
+    this.#add(stage, bytes);
     share.stage = stage;
     share.bytes = bytes;
-    this.#woken.delete(share);
+    if (this.#woken.size > 0) this.#woken.delete(share);
     if (this.#waiting.size > 0) this.#wakeSoon();
   }
 
@@ -46,6 +46,10 @@ export class ResultRoom {
       this.#waiting.set(share, resolve);
       this.hold(share, 0);
     });
+  }
+
+  #add(stage: Stage, bytes: number): void {
+    if (bytes !== 0) this.#heldBytes.set(stage, this.#held(stage) + bytes);
   }
 
   #held(stage: Stage): number {

@@ -5,7 +5,7 @@ const SHORT = '"\\\b\t\n\f\r';
 
 /** About how long the text of a JSON form is, without writing it. */
 export function jsonBytes(json: unknown): number {
-  return sumOver(json, ownBytes);
+  return typeof json === "object" && json !== null ? sumOver(json, ownBytes) : ownBytes(json);
 }
 
 /** Adds up a measure of all values and keys in a JSON form. No recursion: a body may be nested deeper than the stack goes. */
@@ -32,6 +32,17 @@ function ownBytes(part: unknown): number {
   // An object takes more memory than text.
   if (typeof part !== "string") return typeof part === "object" && part !== null ? 16 : 8;
   let bytes = 3 + part.length;
+  // For keys and names, a loop is faster than a search.
+  if (part.length <= 16 && isPlain(part)) return bytes;
   while (ESCAPED.test(part)) bytes += SHORT.includes(part.charAt(ESCAPED.lastIndex - 1)) ? 1 : 5;
   return bytes;
+}
+
+/** Whether a text has only letters, digits and signs that JSON writes as they are. */
+function isPlain(text: string): boolean {
+  for (let index = 0; index < text.length; index++) {
+    const code = text.charCodeAt(index);
+    if (code <= 0x22 || code === 0x5c) return false;
+  }
+  return true;
 }
