@@ -88,3 +88,23 @@ test("a peer that keeps hanging up causes one notice, and is rarely dialled once
   expect(vi.getTimerCount()).toBe(1);
   dialler.stop();
 });
+
+test.each([
+  ["/ip4/127.0.0.1/tcp/1", "the connection was closed before it was established"],
+  ["/ip4/127.0.0.1/tcp/1/ws", "the WebSocket did not open, and browsers do not reveal why"],
+])("a failure of %s that is only an event is put into words", async (address, reason) => {
+  const never = new Promise<never>(() => {});
+  const dialler = new Dialler({
+    self: "self",
+    dial: () => Promise.reject(new Error("[object Event]")),
+    openStream: () => never,
+    open: () => never,
+    linkTo: () => undefined,
+    wasEncrypted: () => false,
+    admit: () => {},
+    admits: () => true,
+    isBanned: () => false,
+    notice: () => {},
+  });
+  await expect(dialler.connect(multiaddr(address), undefined)).rejects.toThrow(`could not reach ${address}: ${reason}`);
+});
