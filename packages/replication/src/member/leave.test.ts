@@ -177,3 +177,23 @@ test("an ephemeral member that closes before its first link waits for one", asyn
   await closing;
   expect(await valueAt(a)).toEqual({ n: 1 });
 });
+
+test.each([undefined, ["jobs"]])(
+  "two members link again although jobs fill their links, with the domains %j",
+  { tags: "deep" },
+  async (domains) => {
+    await using grove = new Grove({ peerExchange: true });
+    const options = { ...OPTIONS, ...(domains && { domains }) };
+    const [a, b] = [await grove.start("a", [], options), await grove.start("b", ["a"], options)];
+    await add(a, { ack: { replicas: 1 } });
+    for (let n = 0; n < 9; n++) await grove.start(`job-${n}`, ["a", "b"], { ...options, ephemeral: true });
+    await expect
+      .poll(() => [a, b].map((node) => node.peers().filter((peer) => peer.isEphemeral).length))
+      .toEqual([9, 9]);
+    // As after a long outage, neither dials the other any more.
+    await Promise.all([a.disconnect("b"), b.disconnect("a")]);
+    await expect.poll(() => a.peers().map(({ id }) => id)).toContain("b");
+    await add(a, { ack: { replicas: 1 } });
+    await Promise.all(Array.from({ length: 9 }, (_, n) => grove.stop(`job-${n}`)));
+  },
+);

@@ -1,4 +1,5 @@
 import type { Link, PeerId } from "../../transport.ts";
+import type { KnownMembers } from "../membership/known-members.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Member, Members } from "../wire/messages.ts";
@@ -17,6 +18,7 @@ const DOMAINS_MAX = 16;
 export interface PeerExchangeEnvironment {
   readonly self: PeerId;
   readonly domains: readonly string[] | undefined;
+  known(): KnownMembers;
   /** A number below 1. */
   random(): number;
   /** A member that this node should dial may be reached at these addresses. */
@@ -28,6 +30,9 @@ export interface PeerExchangeEnvironment {
  * the first hello, when a new peer is linked, and periodically, because a message may be lost. A node dials the members
  * that it hears of while it has few links, in total or for one of its domains. The transport decides whether they are
  * admitted.
+ *
+ * Links to ephemeral members do not count against a lasting member that the node has met: jobs would otherwise keep two daemons
+ * apart, which confirm nothing to each other through them.
  */
 export class PeerExchange {
   readonly #core: CoreEnvironment;
@@ -60,25 +65,34 @@ export class PeerExchange {
     const links = this.#neighbours.linksOf(receiver, this.#core.now());
     const members = peers
       .flatMap((peer) => (links.has(peer.id) ? [] : (memberOf(peer, receiver) ?? [])))
-      .filter(({ domains }) => links.size < LINKS_WANTED || domains.length > 0);
+      .filter(({ peer, domains }) => domains.length > 0 || this.#counted(links, peer).length < LINKS_WANTED);
     if (members.length > 0) receiver.post(encodeAnyMessage({ kind: "members", members }));
   }
 
   onMembers({ link }: Peer, { members }: Members): void {
     for (const { peer, addresses, domains } of members.slice(0, MEMBERS_MAX)) {
-      if (peer === this.#environment.self || this.#core.peers.members.has(peer) || !this.#wants(domains)) continue;
+      if (peer === this.#environment.self || this.#core.peers.members.has(peer) || !this.#wants(peer, domains))
+        continue;
       // An address counts only if it names the member itself.
       const own = addresses.filter((address) => address.endsWith(`/${peer}`));
       if (own.length > 0) this.#environment.discovered(own.slice(0, ADDRESSES_MAX), link);
     }
   }
 
-  #wants(shared: readonly string[]): boolean {
+  /** The links that may make another one, to `member`, unnecessary. */
+  #counted(links: Iterable<PeerId>, member: PeerId): PeerId[] {
+    const known = this.#environment.known();
+    const isLasting = known.ids.has(member) && !known.isEphemeral(member);
+    return [...links].filter((id) => !isLasting || !known.isEphemeral(id));
+  }
+
+  #wants(member: PeerId, shared: readonly string[]): boolean {
     const { members } = this.#core.peers;
-    if (members.size < LINKS_WANTED) return true;
+    const links = this.#counted(members.keys(), member);
+    if (links.length < LINKS_WANTED) return true;
     return shared.some((domain) => {
       if (!this.#core.groups.isInterestedIn(domain)) return false;
-      const linked = [...members.values()].filter((peer) => peer.isInterestedIn(domain));
+      const linked = links.filter((id) => members.get(id)?.isInterestedIn(domain));
       return linked.length < LINKS_PER_DOMAIN_WANTED;
     });
   }
