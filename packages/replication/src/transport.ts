@@ -125,6 +125,10 @@ export interface Transport {
         onJoin?: (() => void) | undefined;
         /** @internal The same, when this node has accepted the code of another. */
         onAdmit?: (() => void) | undefined;
+        /** @internal The node sets this one, too. Whether a peer is an ephemeral member that has left, or was lost. */
+        hasEnded?: ((peer: PeerId) => boolean) | undefined;
+        /** @internal Forgets the admissions of such peers, when the node forgets them. Their removals stay. */
+        expire?(peers: readonly PeerId[]): void;
       }
     | undefined;
   /**

@@ -13,7 +13,7 @@
  *
  * A message is told soon after a link has come up or something in it has changed, and again until it was taken. The
  * connection has proven who says it, and only admitted peers are listened to. These streams are not ordered with the data of
- * the link, so decisions are also sent on the link itself (member-frames.ts).
+ * the link, so decisions are also sent on the link itself (member-frames.ts). Only there is a roll of any length whole.
  */
 import { Reader, Writer, malformed } from "@coppice/crdt";
 import type { Connection, Stream } from "@libp2p/interface";
@@ -41,6 +41,8 @@ export interface IntroducerOptions {
 const TAKEN = 1;
 const BANNED = 2;
 const ENTRIES_MAX = 2000;
+/** Leaves room for the reports, and for the names of 250 linked peers. */
+const ROLL_BYTES_MAX = 112 * 1024;
 const TEXT_LENGTH_MAX = 256;
 const TELL_MS_MAX = 10_000;
 /** Changes in so long are told together. */
@@ -98,7 +100,11 @@ export class Introducer {
     for (const peer of this.#told.keys()) if (!linked.includes(peer)) this.#told.delete(peer);
     if (this.#node === undefined || linked.length === 0) return;
     const { roll } = this.#options;
-    this.#message ??= { roll: roll.entries(), members: linked, ...(roll.reports && { reports: roll.reports() }) };
+    this.#message ??= {
+      roll: fittingEntries(roll.sharedEntries?.() ?? roll.entries(), linked),
+      members: linked,
+      ...(roll.reports && { reports: roll.reports() }),
+    };
     for (const peer of only === undefined ? linked : [only]) {
       if (this.#told.get(peer) !== this.#message) void this.#tell(peer, this.#message);
     }
@@ -159,6 +165,16 @@ export class Introducer {
     this.#counts.set(peer, count);
     return count <= PER_MINUTE_MAX;
   }
+}
+
+/** A receiver drops a message that is too long. Of a long roll it gets the entries of the linked peers, and the latest removals. */
+export function fittingEntries(entries: readonly RollEntry[], linked: readonly PeerId[]): readonly RollEntry[] {
+  const bytesOf = (roll: readonly RollEntry[]): number => encodeIntroductions({ roll, members: [] }).length;
+  if (entries.length <= ENTRIES_MAX && bytesOf(entries) <= ROLL_BYTES_MAX) return entries;
+  const rank = ({ peer, isRemoved }: RollEntry): number => (linked.includes(peer) ? 2 : Number(isRemoved));
+  let fitting = entries.toSorted((a, b) => rank(b) - rank(a) || b.at - a.at).slice(0, ENTRIES_MAX);
+  while (bytesOf(fitting) > ROLL_BYTES_MAX) fitting = fitting.slice(0, 0.9 * fitting.length);
+  return fitting;
 }
 
 export function encodeIntroductions({ roll, members, reports }: Introductions): Uint8Array {

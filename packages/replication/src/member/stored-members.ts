@@ -68,6 +68,8 @@ export async function keepKnownMembers(
       if (hasNoMembers && hasForeignGroups) members.write([]);
       const wasNeverLinked = hasNoMembers && !hasForeignGroups;
       protocol.membership.start({ ...start, wasNeverLinked }, effectsOf(driver, copy, standings));
+      const roll = driver.options.transport?.bans;
+      if (roll !== undefined && "hasEnded" in roll) roll.hasEnded = (id) => known.isEphemeral(id) && known.isGone(id);
       protocol.outside.start(cause, (next) => outside.write({ cause: next }));
     },
     lacksPhase: () => copy.isAbsent && protocol.membership.joining !== "member",
@@ -91,6 +93,7 @@ function effectsOf(driver: Driver, copy: JsonFile, standings: JsonFile): Members
       if (then !== undefined) void confirm(then);
     },
     forgetPeer: (id) => transport?.forgetPeer?.(id),
+    expire: (ids) => transport?.bans?.expire?.(ids),
     removedBy: () => transport?.bans?.removedBy,
     approach: () => transport?.approach ?? "waits",
   };

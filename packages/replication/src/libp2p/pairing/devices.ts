@@ -51,6 +51,7 @@ export class Devices implements Attachment {
     this.store = new AdmissionStore(record, write, {
       onExpelled,
       onReturned,
+      onExpired: (peer) => void this.#devices.delete(peer),
     });
     this.handshake = new Handshake(this.store, transport);
     const { roll } = this.store;
@@ -211,7 +212,9 @@ export class Devices implements Attachment {
     this.#refusals.forget(peer);
     this.store.roll.enlist(peer);
     const isNew = !this.#greeted.has(link);
-    if (isNew) this.transport.share(link, this.list());
+    // The receiver would give each of them an entry.
+    const isShared = (device: PairedDevice): boolean => this.store.roll.hasEnded?.(device.peer) !== true;
+    if (isNew) this.transport.share(link, this.list().filter(isShared));
     this.#greeted.add(link);
     const known = this.#devices.get(peer);
     const hasMoved = known === undefined || (addresses.length > 0 && addresses.join() !== known.addresses.join());

@@ -100,7 +100,9 @@ function shared(entry: Entry): Entry {
   const { peer, at, isRemoved, isBanned, label, inviter, keeps, key, vouchers, invites, removals, lock, renames } =
     entry;
   const ban = isRemoved && isBanned === true && { isBanned };
-  const details = { inviter, keeps, key, vouchers, invites, removals, lock, renames };
+  // A receiver rejects a longer list, and the removal with it.
+  const fitting = (keeps?.length ?? 0) > KEEPS_MAX ? undefined : keeps;
+  const details = { inviter, keeps: fitting, key, vouchers, invites, removals, lock, renames };
   return { peer, at, isRemoved, ...ban, label: labelOf(label), ...details };
 }
 

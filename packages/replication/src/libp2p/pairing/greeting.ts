@@ -24,7 +24,7 @@ export interface Greeting {
 }
 
 export function encodeGreeting(roll: AdmissionRoll, to: string, more?: Omit<Greeting, "roll">): Uint8Array {
-  const entries = new Set([roll.own, roll.get(to), ...roll.entries()]);
+  const entries = new Set([roll.own, roll.get(to), ...roll.sharedEntries()]);
   return encodeJson({
     roll: toParts([...entries].filter((entry) => entry !== undefined))[0],
     passes: roll.passes,

@@ -97,6 +97,16 @@ test("what a member may bring is bounded", () => {
   // Of those known, it hears all the same.
   hear(known, entry(BOB, 6, true));
   expect(known.admits(BOB)).toBe(false);
+  // No limit holds for removals, nor does a name that was once told keep out a later one.
+  hear(known, ...many.map((peer) => entry(peer, 6, true)));
+  expect(many.filter((peer) => !known.isRemoved(peer))).toHaveLength(0);
+  known.introduce(HOST, { roll: [], members: [ANN] });
+  expect(known.admits(ANN)).toBe(true);
+});
+
+test("a removal travels without a list of kept members that is too long", () => {
+  const removal = entry(ANN, 1, true);
+  expect(toParts([{ ...removal, keeps: Array<string>(3000).fill(BOB) }]).map(parseEntries)).toEqual([[removal]]);
 });
 
 test("a decision of any date counts, and the greatest can still be removed", () => {
