@@ -17,6 +17,7 @@ import type { Limits } from "../core/limits.ts";
 import type { Driver } from "../node/driver.ts";
 import type { FeedStatus } from "../node/feed.ts";
 import { known, tryToLoad } from "../node/groups.ts";
+import { dropClients } from "./client-links.ts";
 import { type CompareOptions, type ComparedContents, compareContents } from "./compare-contents.ts";
 import { type DrainOptions, type DrainResult, drain } from "./drain.ts";
 import type { AbsentGroups } from "./absent-groups.ts";
@@ -136,6 +137,13 @@ export class NodeInternals {
   /** As `Node.leave`, but the caller closes the node. */
   leave(context: LeaveContext): Promise<LeaveReport> {
     return leave(this.#services, context);
+  }
+
+  /** Refuses writes and disconnects the clients, as the last round of a leave does, or takes writes again. */
+  standDown(isStandingDown: boolean): void {
+    this.membership.standDown(isStandingDown);
+    if (isStandingDown) dropClients(this.#driver);
+    this.#driver.core.flush();
   }
 
   get membership(): Membership {

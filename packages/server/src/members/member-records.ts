@@ -10,6 +10,15 @@ import { NAME_LENGTH_MAX, isPeerId } from "@coppice/replication/admission";
 const RECORDS_MAX = 1000;
 const MESSAGE_BYTES_MAX = 120 * 1024;
 
+/** Requests, as `handovers.ts` describes them. */
+export interface HandoverReport {
+  /** Of this member to others. */
+  readonly asked: readonly string[];
+  /** Of others to this member, by their outcome. */
+  readonly drained: readonly string[];
+  readonly failed: readonly string[];
+}
+
 /** What a member says of itself. */
 export interface Report {
   /** The higher one is newer. */
@@ -26,6 +35,8 @@ export interface Report {
   readonly takesIntroductions: boolean;
   /** The digest of its cluster tokens; empty while they are not stored. Releases up to 0.4.0 drop it when they pass a report on. */
   readonly tokens?: string | undefined;
+  /** Releases up to 0.5.0 have none, and drop it in the same way. */
+  readonly handover?: HandoverReport | undefined;
 }
 
 export interface MemberRecord {
@@ -95,7 +106,7 @@ export class MemberRecords {
   fileText(self?: string): string {
     const members = this.all().map(({ report, ...rest }) => ({
       ...rest,
-      report: report && { ...report, seq: 0, linked: [], behindGroups: 0, tokens: undefined },
+      report: report && { ...report, seq: 0, linked: [], behindGroups: 0, tokens: undefined, handover: undefined },
     }));
     return `${JSON.stringify({ version: 1, self, members }, undefined, 2)}\n`;
   }
@@ -103,7 +114,7 @@ export class MemberRecords {
 
 function isNewer(report: Report, known: Report | undefined): boolean {
   if (report.seq !== known?.seq) return report.seq > (known?.seq ?? -1);
-  return report.tokens !== undefined && known.tokens === undefined;
+  return (["tokens", "handover"] as const).some((field) => report[field] !== undefined && known[field] === undefined);
 }
 
 export function nameIn({ given, report }: MemberRecord): string {
@@ -148,7 +159,8 @@ function reportOf(json: unknown): Report | undefined {
   if (!isCount(seq) || !isCount(behindGroups) || !isName(name) || !isName(version)) return undefined;
   if (!isTexts(linked) || (domains !== null && !isTexts(domains))) return undefined;
   if (!Array.isArray(rosters) || !rosters.every(isPair) || typeof takesIntroductions !== "boolean") return undefined;
-  const { tokens } = fieldsOf(json);
+  const { tokens, handover } = fieldsOf(json);
+  const { asked, drained, failed } = fieldsOf(handover);
   return {
     seq,
     name,
@@ -159,6 +171,7 @@ function reportOf(json: unknown): Report | undefined {
     behindGroups,
     takesIntroductions,
     ...(isName(tokens) && { tokens }),
+    ...(isTexts(asked) && isTexts(drained) && isTexts(failed) && { handover: { asked, drained, failed } }),
   };
 }
 

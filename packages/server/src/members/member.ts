@@ -29,6 +29,24 @@ export interface UnreachedMember extends Pick<Member, "peer" | "name"> {
   readonly reason: (typeof UNREACHED_REASONS)[number];
 }
 
+/** Whether the cluster has taken over all writes of a member before its removal, or why not. */
+export type HandoverOutcome = "complete" | (typeof UNREACHED_REASONS)[number];
+
+/** The header that carries it in the response to a removal, which has no body. */
+export const HANDOVER_HEADER = "member-handover";
+
+const STRANDED: ReadonlyMap<string, string> = new Map([
+  ["missing", "it could not be reached"],
+  ["unsupported", "a program or an earlier version cannot be told to stop writing"],
+  ["unconfirmed", "it has not confirmed that members which stay have all its groups"],
+]);
+
+/** The warning about an outcome other than `complete`. */
+export function describeStranded(name: string, outcome: string): string {
+  const remedy = 'keep its data; to get them, run "coppice members add" with its peer id, and "coppice leave" on it';
+  return `writes that ${name} has acknowledged may exist only there: ${STRANDED.get(outcome) ?? outcome}; ${remedy}`;
+}
+
 /** `GET /v1/members` */
 export interface MembersBody {
   readonly members: readonly Member[];

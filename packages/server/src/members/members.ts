@@ -11,8 +11,23 @@ import { ServerError } from "../error.ts";
 import { readPrivateText } from "../text-file.ts";
 import { VERSION } from "../version.ts";
 import type { Joining } from "./catch-up-watch.ts";
-import { type Member, type MemberState, displayName, isMissing } from "./member.ts";
-import { type MemberRecord, MemberRecords, type Report, nameIn, parseRecords } from "./member-records.ts";
+import { Handovers } from "./handovers.ts";
+import {
+  type HandoverOutcome,
+  type Member,
+  type MemberState,
+  describeStranded,
+  displayName,
+  isMissing,
+} from "./member.ts";
+import {
+  type HandoverReport,
+  type MemberRecord,
+  MemberRecords,
+  type Report,
+  nameIn,
+  parseRecords,
+} from "./member-records.ts";
 import { MissedWrites } from "./missed-writes.ts";
 import { hashRosters, rosterDifferences, strangersIn } from "./roster-problems.ts";
 import type { TokenExchange } from "./token-exchange.ts";
@@ -21,6 +36,7 @@ const UPDATE_MS = 1000;
 const COUNT_MS = 1000;
 /** A problem gets its notice once it has lasted so long: restarts are to raise none. */
 const NOTICE_AFTER_MS = 30_000;
+const NEVER = new AbortController().signal;
 
 export interface MembersOptions {
   readonly node: Node;
@@ -44,6 +60,7 @@ export class Members implements AsyncDisposable {
   readonly #internals: NodeInternals;
   readonly #records: MemberRecords;
   readonly #missed: MissedWrites;
+  readonly #handovers: Handovers;
   #states = new Map<string, { readonly state: MemberState; readonly since: number }>();
   /** The links of linked peers that send no reports. */
   readonly #linksOfOlder = new Map<string, readonly string[]>();
@@ -70,6 +87,12 @@ export class Members implements AsyncDisposable {
     // A restarted member does not receive its invite's label again, so it uses the stored name.
     this.#label = this.#records.get(node.id)?.report?.name;
     this.#missed = new MissedWrites(this.#internals);
+    this.#handovers = new Handovers({
+      node,
+      reports: () => this.#handoverReports(),
+      isBanned: (peer) => admission.roll.isBanned(peer),
+      changed: () => this.#update(),
+    });
     this.#internals.health.useMemberList(() =>
       this.list()
         .filter(isMissing)
@@ -85,6 +108,7 @@ export class Members implements AsyncDisposable {
       clearInterval(timer);
       unwatch();
       detach();
+      this.#handovers[Symbol.dispose]();
     };
     this.#update();
   }
@@ -185,11 +209,14 @@ export class Members implements AsyncDisposable {
     return peer;
   }
 
-  /** Removes a member on all nodes, whatever their settings say. Throws `NOT_FOUND`, `INVALID_REQUEST`. */
-  async remove(given: string, isForced: boolean): Promise<void> {
+  /**
+   * Takes over the writes of a member, and removes it on all nodes, whatever their settings say. The signal ends only the wait for the
+   * writes. Throws `NOT_FOUND`, `INVALID_REQUEST`.
+   */
+  async remove(given: string, isForced: boolean, signal: AbortSignal = NEVER): Promise<HandoverOutcome> {
     // A member that has left is not listed, but is still admitted.
     if (!this.#states.has(given) && (this.#isGone(given) || this.#isEphemeral(given)))
-      return await this.#options.admission.ban(given, "");
+      return await this.#remove({ peer: given, name: "" }, signal);
     const member = this.find(given);
     if (member.state === "self") throw invalid("a node cannot remove itself: run this on another member");
     const reached = this.#reached(member.peer);
@@ -202,8 +229,22 @@ export class Members implements AsyncDisposable {
         `this node reaches ${names} only through ${displayName(member)}: link them first ("coppice members add" with the address, on both sides), or use --force`,
       );
     }
-    await this.#options.admission.ban(member.peer, member.name);
+    return await this.#remove(member, signal);
+  }
+
+  async #remove(member: Pick<Member, "peer" | "name">, signal: AbortSignal): Promise<HandoverOutcome> {
+    const { peer, name } = member;
+    const outcome = await this.#handovers.before(peer, signal, () => this.#options.admission.ban(peer, name));
     this.#update();
+    if (outcome !== "complete")
+      this.#internals.warn("handover-incomplete", describeStranded(displayName(member), outcome));
+    return outcome;
+  }
+
+  #handoverReports(): Map<string, HandoverReport | undefined> {
+    const reached = new Set([...this.#reached(), ...this.#internals.links().map(({ id }) => id)]);
+    reached.delete(this.#node.id);
+    return new Map([...reached].map((peer) => [peer, this.#records.get(peer)?.report?.handover]));
   }
 
   /** Throws `INVALID_REQUEST` if other members would lose each other without this node. */
@@ -294,6 +335,7 @@ export class Members implements AsyncDisposable {
     }
     const linked = new Set(peers.map(({ id }) => id));
     for (const peer of this.#linksOfOlder.keys()) if (!linked.has(peer)) this.#linksOfOlder.delete(peer);
+    this.#handovers.update();
     // Peers may have brought a report of an earlier run: the next one is newer in any case.
     const own = this.#records.add(this.#node.id);
     const report = this.#ownReport(own.report?.seq ?? 0);
@@ -338,6 +380,7 @@ export class Members implements AsyncDisposable {
       behindGroups: this.#internals.backlog().groups,
       takesIntroductions: this.#options.admission.roll.takesIntroductions,
       tokens: tokens?.isStored === false ? "" : tokens?.digest,
+      handover: this.#handovers.report(),
     };
   }
 

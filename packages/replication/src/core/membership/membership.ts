@@ -69,6 +69,7 @@ export class Membership {
   wasNeverLinked = false;
   /** Whether it has been level with its peers at some time in this run, as a `member`. */
   hasCaughtUp = false;
+  #isStandingDown = false;
   readonly #environment: MembershipEnvironment;
   readonly #copy: FirstCopy;
   readonly #exchange: StatusExchange;
@@ -119,7 +120,7 @@ export class Membership {
 
   /** Whether its peers must not count on it. Two members that leave together would otherwise rely on each other. */
   get isTransient(): boolean {
-    return this.isEphemeral || this.#departure !== undefined;
+    return this.isEphemeral || this.#departure !== undefined || this.#isStandingDown;
   }
 
   /** Why it takes no writes. A paired device goes on working alone after its removal. */
@@ -127,8 +128,16 @@ export class Membership {
     if (this.#departure === "retiring" || this.#departure === "left")
       return new ReplicationError("CLOSED", "this member is leaving; write to another one");
     const remover = this.#effects?.removedBy();
-    if (remover === undefined || this.approach === "pairs") return undefined;
-    return new ReplicationError("CLOSED", describeRemoval(this.#environment.self, remover));
+    if (remover !== undefined && this.approach !== "pairs")
+      return new ReplicationError("CLOSED", describeRemoval(this.#environment.self, remover));
+    if (!this.#isStandingDown) return undefined;
+    return new ReplicationError("CLOSED", "this member is being removed; write to another one");
+  }
+
+  /** Ends the writes ahead of a removal, or takes them again. It is no step of leaving, which may begin or fail meanwhile. */
+  standDown(isStandingDown: boolean): void {
+    this.#isStandingDown = isStandingDown;
+    this.standings?.announce();
   }
 
   /** Takes a step of leaving. Without one, the member stays. After `left`, the process must never write again. */

@@ -1,6 +1,13 @@
 /** Lists, adds, names and removes the members of a cluster. */
 import type { Command } from "commander";
-import { type Member, type MembersBody, displayName, isMissing } from "../../members/member.ts";
+import {
+  HANDOVER_HEADER,
+  type Member,
+  type MembersBody,
+  describeStranded,
+  displayName,
+  isMissing,
+} from "../../members/member.ts";
 import { jsonLine, printable } from "../../printable.ts";
 import { type CliContext, type ClientOptions, connect, withConnection } from "../context.ts";
 import { CliError, EXIT } from "../failure.ts";
@@ -35,10 +42,7 @@ function listCommand(parent: Command, { streams }: CliContext): void {
     const { members, rosterProblems } = await (await connect(options)).request<MembersBody>("GET", "/v1/members");
     if (options.json === true) for (const member of members) streams.out(jsonLine(member));
     else streams.out(table(["NAME", "STATE", "SINCE", "BEHIND", "VERSION", "PEER"], members.map(rowOf)));
-    for (const message of rosterProblems) {
-      const warning = { code: "ROSTER_MISMATCH", message };
-      streams.err(options.json === true ? jsonLine({ warning }) : `warning: ${printable(message)} (${warning.code})\n`);
-    }
+    for (const message of rosterProblems) streams.err(warningLine("ROSTER_MISMATCH", message, options));
     if (members.some(isMissing)) throw membersMissing(members.filter(isMissing).map(displayName));
   });
 }
@@ -82,16 +86,20 @@ function removeCommand(parent: Command, { streams }: CliContext): void {
     .command("remove")
     .summary("remove a member on all nodes")
     .description(
-      "Removes a member on all nodes, regardless of their --peer, --allow and --allow-any. Its writes are kept.",
+      "Takes over the writes of a member, and removes it on all nodes, regardless of their --peer, --allow and --allow-any. Warns if writes may remain only there.",
     )
     .argument(...MEMBER)
     .option("--force", "even if other members are reachable only through it")
     .addHelpText("after", "\nExample:\n  $ coppice members remove berlin --data ./a");
   withConnection(command).action(async (member: string, options: ClientOptions & { readonly force?: true }) => {
     const client = await connect(options);
-    await client.request("DELETE", `${pathOf(member)}?force=${options.force === true}`);
+    const path = `${pathOf(member)}?force=${options.force === true}`;
+    // A daemon of an earlier version takes nothing over, and has no such header.
+    const outcome = (await client.header("DELETE", path, HANDOVER_HEADER)) ?? "unconfirmed";
+    if (options.json !== true) streams.out(`removed ${printable(member)}\n`);
+    if (outcome !== "complete")
+      streams.err(warningLine("HANDOVER_INCOMPLETE", describeStranded(member, outcome), options));
     if (options.json === true) return;
-    streams.out(`removed ${printable(member)}\n`);
     const { members, rosterProblems } = await client.request<MembersBody>("GET", "/v1/members");
     const missing = members.filter(isMissing);
     const older = members.filter((one) => !isMissing(one) && one.version === null);
@@ -115,6 +123,10 @@ function renameCommand(parent: Command): void {
   withConnection(command).action(async (member: string, name: string, options: ClientOptions) => {
     await (await connect(options)).request("POST", `${pathOf(member)}/name`, { name });
   });
+}
+
+function warningLine(code: string, message: string, { json }: ClientOptions): string {
+  return json === true ? jsonLine({ warning: { code, message } }) : `warning: ${printable(message)} (${code})\n`;
 }
 
 function pathOf(member: string): string {

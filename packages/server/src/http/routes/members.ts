@@ -2,7 +2,7 @@
 import { ReplicationError } from "@coppice/replication";
 import type { FastifyInstance } from "fastify";
 import { NAME_LENGTH_MAX } from "@coppice/replication/admission";
-import { MEMBER_STATES, type Member, type MembersBody } from "../../members/member.ts";
+import { HANDOVER_HEADER, MEMBER_STATES, type Member, type MembersBody } from "../../members/member.ts";
 import type { Members } from "../../members/members.ts";
 import { type RouteContext, withDeadline } from "../groups/context.ts";
 import { exactObject, partialObject } from "../server/schemas.ts";
@@ -97,11 +97,17 @@ export function memberRoutes(app: FastifyInstance, context: RouteContext, member
     "/v1/members/:member",
     {
       config: ADMIN,
-      schema: { summary: "Removes a member on all nodes", tags: TAGS, params, querystring: removeQuery, response },
+      schema: {
+        summary: "Takes over the writes of a member, and removes it on all nodes",
+        tags: TAGS,
+        params,
+        querystring: removeQuery,
+        response,
+      },
     },
     async (request, reply) => {
-      await members.remove(request.params.member, request.query.force === "true");
-      return reply.code(204).send();
+      const outcome = await members.remove(request.params.member, request.query.force === "true", context.closing);
+      return reply.code(204).header(HANDOVER_HEADER, outcome).send();
     },
   );
 }
