@@ -60,15 +60,8 @@ export class AccessGroup {
     this.#checkAvailable?.();
     const own = user.id === EVERYBODY ? undefined : this.#entry(user.id);
     const all = joinRules(user.rules, rulesForUser(this.#entry(EVERYBODY), user.id), own);
-    const of = (level: keyof Rules): GroupId[] => all[level].filter(this.#isApart);
-    return { ...user, rules: { read: of("read"), write: of("write"), delete: of("delete") } };
+    return apartFrom([this.#replica.id], { ...user, rules: all }, this.#warn);
   }
-
-  readonly #isApart = (id: GroupId): boolean => {
-    if (new CompiledRules({ read: [id] }).levelOf(encodeGroupId(this.#replica.id)) === undefined) return true;
-    this.#warn(`the rule for ${formatGroupId(id)} is ignored: it covers the access group`);
-    return false;
-  };
 
   #entry(key: string): Rules {
     try {
@@ -82,4 +75,17 @@ export class AccessGroup {
       return {};
     }
   }
+}
+
+/** The user without the rules that would reach one of these access groups. */
+export function apartFrom(groups: readonly GroupId[], user: User, warn: (message: string) => void): User {
+  if (groups.length === 0) return user;
+  const isApart = (id: GroupId): boolean => {
+    const rule = new CompiledRules({ read: [id] });
+    if (groups.every((group) => rule.levelOf(encodeGroupId(group)) === undefined)) return true;
+    warn(`the rule for ${formatGroupId(id)} is ignored: it covers the access group`);
+    return false;
+  };
+  const of = (level: keyof Rules): GroupId[] => user.rules?.[level]?.filter(isApart) ?? [];
+  return { ...user, rules: { read: of("read"), write: of("write"), delete: of("delete") } };
 }

@@ -3,7 +3,7 @@ import type { Access, Node } from "@coppice/replication";
 import { type WebSocketClients, webSocketClients } from "@coppice/replication/http";
 import type { GroupId } from "@coppice/storage";
 import { didYouMean } from "@coppice/storage/basics";
-import { AccessGroup } from "../auth/access-group.ts";
+import { AccessGroup, apartFrom } from "../auth/access-group.ts";
 import { jwt } from "../auth/jwt.ts";
 import { ServerError } from "../error.ts";
 import { RateLimiter } from "../rate-limiter.ts";
@@ -17,6 +17,8 @@ const WARNINGS_PER_MINUTE = 10;
 /** What a daemon adds to its node and its gateway. */
 export interface DaemonAccess {
   readonly nodeOptions: { readonly access: Access; readonly clients: WebSocketClients };
+  /** Keeps users from these groups, as from its own access group. The array may grow. */
+  protect(groups: readonly GroupId[]): void;
   /** Opens the access group, if there is one, and gives the options of the gateway. */
   start(node: Node): Promise<{ readonly clients: WebSocketClients; readonly adminGroups: readonly GroupId[] }>;
 }
@@ -66,14 +68,17 @@ export async function daemonAccess(options: AccessOptions, log: Log, compression
   }
   const clients = webSocketClients({ compression });
   let group: AccessGroup | undefined;
+  let protectedIds: readonly GroupId[] = [];
   const identify: Access["identify"] = async (token, context) => {
     const verified = await verify(token, context);
     if (verified === undefined) return undefined;
     const user = { ...verified, budget: budgets?.ofUsers.get(verified.id) ?? budgets?.common };
-    return group === undefined ? user : await group.extend(user, context.signal);
+    const extended = group === undefined ? user : await group.extend(user, context.signal);
+    return apartFrom(protectedIds, extended, (message) => warn("rule-ignored", message));
   };
   return {
     nodeOptions: { access: { identify, ...ofWrites }, clients },
+    protect: (groups) => void (protectedIds = groups),
     async start(node) {
       if (id !== undefined) group = await AccessGroup.open(node, id, (message) => warn("rule-ignored", message));
       return { clients, adminGroups: id === undefined ? [] : [id] };

@@ -7,6 +7,8 @@
  * | `{ digest }`   | first on each link. Programs and earlier versions send none, and get no more |
  * | `{ records }`  | all of them in answer to another digest, and then each change                |
  * | `{ isWhole }`  | at the end of that answer                                                    |
+ *
+ * `access-groups.ts` adds a field of its own to these messages.
  */
 import { unwatchFile, watchFile } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,11 +1,10 @@
 import { createHash } from "node:crypto";
 import { type GroupId, formatGroupId } from "@coppice/storage";
-import { allows } from "@coppice/replication";
 import { internalsOf } from "@coppice/replication/internal";
 import { type Following, type Grant, forbidden } from "../../auth/grant.ts";
 import { listRefusal } from "../groups/refused-writes.ts";
 import { ServerError } from "../../error.ts";
-import type { RouteContext } from "../groups/context.ts";
+import { type RouteContext, mayEdit } from "../groups/context.ts";
 import type { AutomergeClient, AutomergeRoom } from "./automerge-room.ts";
 import { PROTOCOL_VERSION, type RepoMessage, readRepoMessage, relayedMessage, repoMessage } from "./automerge-wire.ts";
 import { restoredEpoch } from "./epoch-marks.ts";
@@ -39,7 +38,10 @@ export function peerMetadata(nodeId: string): PeerMetadata {
 const INFLATION = 16;
 
 /** What sessions share. */
-export interface AutomergeEnvironment extends Pick<RouteContext, "node" | "userWrites" | "fleet" | "budgets"> {
+export interface AutomergeEnvironment extends Pick<
+  RouteContext,
+  "node" | "userWrites" | "fleet" | "budgets" | "adminGroups"
+> {
   readonly rooms: Rooms<AutomergeRoom>;
   readonly metadata: PeerMetadata;
   /** The group of a document. */
@@ -295,7 +297,7 @@ export class AutomergeSession {
       },
       work: () => this.#grant.user && this.#environment.userWrites.accounts?.work(this.#grant.user),
       refuse: (error) => this.#guarded(() => this.#failed(documentId, error)),
-      mayWrite: () => allows(this.#grant.levelOf(group), "write"),
+      mayWrite: () => mayEdit(this.#environment, this.#grant, group),
       edit: (...edit) => this.#environment.userWrites.edit(this.#grant.user, ...edit),
       holdWaiting: (...message) => this.#environment.userWrites.holdWaiting(this.#grant.user, ...message),
     };

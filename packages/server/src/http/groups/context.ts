@@ -1,7 +1,8 @@
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage";
-import { type GroupStatus, type Node, type Replica, ReplicationError } from "@coppice/replication";
+import { type GroupId, encodeGroupId, formatGroupId, parseGroupId } from "@coppice/storage";
+import { type GroupStatus, type Node, type Replica, ReplicationError, allows } from "@coppice/replication";
 import type { UserWrites } from "@coppice/replication/internal";
+import type { Grant } from "../../auth/grant.ts";
 import type { Members } from "../../members/members.ts";
 import { withSharedTimeout } from "../../shared-timeout.ts";
 import type { DomainRegistry } from "./domains.ts";
@@ -26,6 +27,8 @@ export interface RouteContext {
   readonly budgets?: UserBudgets | undefined;
   /** Undefined outside a fleet. */
   readonly fleet?: FleetServer | undefined;
+  /** See `GatewayOptions`. */
+  readonly adminGroups: readonly GroupId[];
   readonly types: TypeRegistry;
   readonly domains: DomainRegistry;
   /** Fires when the server closes: streams and long work must end. */
@@ -37,6 +40,12 @@ export interface RouteContext {
   readonly watchers: ConcurrencyLimit;
   /** Longest wait for an acknowledgement or a connection. */
   readonly waitMsMax: number;
+}
+
+/** For the sockets of editors, which the guard lets in with the permission to read. */
+export function mayEdit({ adminGroups }: Pick<RouteContext, "adminGroups">, grant: Grant, id: GroupId): boolean {
+  const isOfAdmins = adminGroups.some((each) => encodeGroupId(each) === encodeGroupId(id));
+  return allows(grant.levelOf(id), "write") && (!isOfAdmins || grant.permits("admin"));
 }
 
 /** A group that lives here, by the text form of its id. Fails with `INVALID_GROUP_ID`, `UNKNOWN_GROUP`, `GROUP_DELETED`. */
