@@ -63,7 +63,7 @@ export async function runChecker<Options, Fault extends string, Plant extends st
   console.log(`${checker.name} from seed ${options.seed}, with the faults: ${faults.join(", ") || "none"}`);
   for (let seed = options.seed; ; seed++) {
     const before = report.violations.size;
-    await inFolder(checker.name, report, (folder) =>
+    await inFolder(checker.name.replace(/\W+/g, "-"), report, (folder) =>
       checker.run({ seed, options, faults, plant, folder, report, signal }),
     );
     const found = report.violations.size - before;

@@ -8,6 +8,7 @@ import { PGBOUNCER, hasPostgres } from "../support/postgres-server.ts";
 import { temporaryDirectory } from "../support/temporary.ts";
 import { FAULTS as FLEET_FAULTS } from "./fleet/faults.ts";
 import { FAULTS as MEMBER_FAULTS } from "./members/faults.ts";
+import { FAULTS as SERVICE_FAULTS } from "./members/services/faults.ts";
 import { SmallDisk } from "./members/small-disk.ts";
 
 const MAIN = fileURLToPath(new URL("../dist/checkers/main.js", import.meta.url));
@@ -67,6 +68,19 @@ describe("the members' checker", LIMIT, () => {
   testPlant("members", "drop", "LOST", `${short} --faults none`);
   testPlant("members", "double", "DOUBLED", `${short} --faults none`);
   testPlant("members", "skip-restore", "WRONG_EPOCH", `${short} --faults restore`);
+});
+
+describe("the members' checker with services", LIMIT, () => {
+  const [name, short] = ["members --services", "--round-seconds 0 --faults none"];
+
+  // Twice the stated time, because CI shares its cores.
+  test("holds under each default fault", () => expectToHold(name, "--round-seconds 0 --recovery 60", SERVICE_FAULTS));
+
+  testPlant(name, "drop", "LOST", short);
+  testPlant(name, "skip-removal", "REVIVED", short);
+  testPlant(name, "double", "DOUBLED", short);
+  testPlant(name, "deny", "APPLIED", short);
+  testPlant(name, "stay", "STUCK", "--round-seconds 0 --faults cut --recovery 3");
 });
 
 describe("the clients' checker", LIMIT, () => {

@@ -8,12 +8,16 @@ const [name, ...args] = process.argv.slice(2);
 await runCommand(async (signal) => {
   switch (name) {
     case "members":
+      if (args.includes("--services")) {
+        const rest = args.filter((arg) => arg !== "--services");
+        return await runChecker((await import("./members/services/round.ts")).services, rest, signal);
+      }
       return await runChecker((await import("./members/round.ts")).members, args, signal);
     case "clients":
       return await runChecker((await import("./clients/round.ts")).clients, args, signal);
     case "fleet":
       return await runChecker((await import("./fleet/round.ts")).fleet, args, signal);
     default:
-      throw new UsageError("npm run checker -- members|clients|fleet [--help] [options]");
+      throw new UsageError("npm run checker -- members [--services]|clients|fleet [--help] [options]");
   }
 });

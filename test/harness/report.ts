@@ -21,6 +21,11 @@ export class Report {
     this.#counts.set(topic, counts.set(name, (counts.get(name) ?? 0) + amount));
   }
 
+  /** Raises a figure of the summary to `value`, if it is lower. */
+  peak(topic: string, name: string, value: number): void {
+    this.count(topic, name, Math.max(0, value - (this.#counts.get(topic)?.get(name) ?? 0)));
+  }
+
   /** Adds a line to the log, which is kept after a violation. */
   note(text: string): void {
     const line = `${new Date().toISOString().slice(11, 23)} ${text}`;

@@ -4,10 +4,14 @@ import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { get } from "node:http";
+import { createRequire } from "node:module";
 import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+
+/** Found from the package, because the checkers run a compiled copy of this file in another folder. */
+const PACKAGING = join(createRequire(import.meta.url).resolve("coppice/package.json"), "../../../packaging");
 
 export type ProxyName = "nginx" | "caddy";
 
@@ -92,7 +96,7 @@ async function isListening(port: number): Promise<boolean> {
 
 /** Throws if the file lacks a pattern: it could otherwise make the proxy listen on a public address. */
 function adapted(file: string, ...changes: (readonly [RegExp, string])[]): string {
-  let text = readFileSync(join(import.meta.dirname, "../../packaging", file), "utf8");
+  let text = readFileSync(join(PACKAGING, file), "utf8");
   for (const [pattern, replacement] of changes) {
     if (!pattern.test(text)) throw new Error(`packaging/${file} does not match ${pattern}`);
     text = text.replace(pattern, replacement);

@@ -121,7 +121,7 @@ export function marksOf(kind: Kind, value: unknown): Record<string, number> {
   return marks;
 }
 
-function isTorn(kind: Kind, value: unknown): boolean {
+export function isTorn(kind: Kind, value: unknown): boolean {
   if (kind === "stock") {
     const stock = value as Counters;
     return Object.entries(stock).some(([key, amount]) => amount !== stock[`${parseInt(key)}/0`]);
