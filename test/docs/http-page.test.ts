@@ -1,5 +1,7 @@
+import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { Daemon, temporaryDirectory } from "../daemon/daemon.test-support.ts";
 
@@ -58,6 +60,15 @@ test("every request of docs/reference/http.md gets the answer that stands there"
     const request = `${method} ${path}`;
     expect({ request, answer: masked(actual, answer) }).toEqual({ request, answer });
   }
+});
+
+test("the retrying client of docs/reference/http.md reads its write", { tags: "deep" }, async () => {
+  const { ready } = await Daemon.start(await temporaryDirectory());
+  const [, program = ""] = /^```js\n(.*?)^```$/ms.exec(await readFile(page, "utf8")) ?? [];
+  const env = { ...process.env, NODES: ready.url, TOKEN: (await readFile(ready.tokenFile ?? "", "utf8")).trim() };
+  const args = ["--input-type=module", "-e", program];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: import.meta.dirname, env });
+  expect(stdout).toBe("1\n");
 });
 
 test("docs/reference/http.md names every route", { tags: "deep" }, async () => {
