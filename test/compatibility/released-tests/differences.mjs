@@ -49,5 +49,20 @@ export const DIFFERENCES = {
       test: "lists the keys of an encrypted table only to a reader that can decrypt it",
       reason: "A set-aside write has the additional field code.",
     },
+    {
+      file: "packages/server/src/http-client/http-client.test.ts",
+      test: "a write is repeated where it may have been applied, and goes elsewhere where it was not",
+      reason: "The client leaves a draining node one write sooner. Each write still counts once.",
+    },
+    {
+      file: "packages/server/src/http-client/sender.test.ts",
+      test: "a batch that was not sent goes to the next node, as do the calls after a drain has begun",
+      reason: "The client leaves a draining node one batch sooner. Each write still counts once.",
+    },
+    {
+      file: "packages/server/src/http-client/sender.test.ts",
+      test: "a server without the route is asked for it once (0)",
+      reason: "The test makes an unknown route by appending to the URL, which now ends with a query.",
+    },
   ],
 };
