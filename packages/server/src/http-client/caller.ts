@@ -13,12 +13,16 @@ export interface Call extends GroupRequest {
   readonly state: WriteState;
   /** How it follows the client's earlier writes to its group. */
   readonly order?: Order;
+  /** Whether it is repeated once after `TIMEOUT`, as a quorum read is. */
+  triesAnotherNode?: boolean;
   /** Called while it waits for a node other than the client's choice. */
   readonly onHeld?: (() => void) | undefined;
 }
 
 interface Order {
   readonly keys: Keys;
+  /** Whether it goes to the node that took those writes, if it can, even if it may pass. */
+  readonly prefersOrigin?: boolean;
   /** Whether it may go ahead at a node that lacks those writes, given the group's type if that is known. */
   mayPass(type?: string): boolean;
 }
@@ -74,6 +78,21 @@ export class Caller {
     throw new HttpClientError(code, detail, call.state);
   }
 
+  /** See `HeldKeysEnvironment`. */
+  mayLack(group: string, key: string): boolean {
+    return this.#own !== undefined && this.#own.missingAt(this.#nodes.current ?? "", group, [key]).length > 0;
+  }
+
+  /** See `HeldKeysEnvironment`. */
+  async lacks(group: string, keys: Keys, signal: AbortSignal): Promise<boolean> {
+    const url = await this.#nodes.choose(signal);
+    const state = { applied: false, url: undefined, idempotencyKey: undefined };
+    const order = { keys, prefersOrigin: true, mayPass: () => true };
+    return (
+      url === undefined || (await this.#place(url, { group, headers: {}, silenceMs: 0, state, order }, signal)) !== url
+    );
+  }
+
   /** The answer, or the last failure; undefined when no node was tried. */
   async #repeat(call: Call, signal: AbortSignal): Promise<Answer | Failure | Held | undefined> {
     let failure: Failure | undefined;
@@ -81,8 +100,8 @@ export class Caller {
     let movesLeft = 2 * this.#nodes.urls.length;
     for (let retries = 0; !signal.aborted; retries++) {
       const chosen = call.state.url ?? (await this.#nodes.choose(signal));
-      const place =
-        chosen === undefined || chosen === call.state.url ? chosen : await this.#place(chosen, call, signal);
+      const hasMoved = chosen !== undefined && chosen !== call.state.url && this.#own?.hasUsedOther(chosen) === true;
+      const place = hasMoved ? await this.#place(chosen, call, signal) : chosen;
       if (typeof place === "string") {
         // An attempt that only this node can serve must not be turned away.
         call.mayGoElsewhere =
@@ -123,6 +142,10 @@ export class Caller {
     if (!outcome.isTransient) {
       // The node may be in a minority, or not have noticed yet that it is cut off.
       if (outcome.code === "TIMEOUT") this.#nodes.doubt(url);
+      if (outcome.code === "TIMEOUT" && call.triesAnotherNode === true && call.mayGoElsewhere === true) {
+        call.triesAnotherNode = false;
+        return "at once";
+      }
       if (outcome.isOfBatch !== true) return "end";
       call.isAlone = true;
       return "at once";
@@ -140,16 +163,17 @@ export class Caller {
     if (order === undefined || this.#own === undefined) return url;
     // The caller's token may cover any of them, and `url` would then wait in vain.
     const hasToken = headers["session-token"] !== undefined;
+    const prefersOrigin = hasToken || order.prefersOrigin === true;
     for (const awaited of this.#own.missingAt(url, group, hasToken ? undefined : order.keys)) {
       const [{ url: origin, atMs }] = awaited as [OwnWrite];
       const waitMs = Math.ceil(atMs + SPREAD_MS - performance.now());
-      if (waitMs <= 0 && !hasToken && order.mayPass()) continue;
+      if (waitMs <= 0 && !prefersOrigin && order.mayPass()) continue;
       call.onHeld?.();
       const has = await this.#has(url, awaited, call, signal, waitMs);
       if (typeof has !== "boolean") return has;
       if (has) continue;
       const mayPass = order.mayPass() || order.mayPass(await this.#typeOf(url, call, signal));
-      if (mayPass && !hasToken) continue;
+      if (mayPass && !prefersOrigin) continue;
       const { whyNot, avoidance } = await this.#nodes.ask(origin, signal);
       const isKept = whyNot === undefined ? await this.#has(origin, awaited, call, signal) : undefined;
       if (isKept === true) return origin;

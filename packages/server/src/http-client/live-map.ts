@@ -4,6 +4,7 @@ import { abortable, checkNames, withTimeout } from "@coppice/storage/basics";
 import type { OperationsRequest, PathChange, WatchBody } from "../http/api.ts";
 import { type ChangeStream, type Subscriber, watchError } from "./change-stream.ts";
 import type { HttpClientError } from "./error.ts";
+import { HeldKeys, type HeldKeysEnvironment } from "./held-keys.ts";
 import { WriteLine } from "./write-line.ts";
 
 /** How long an acknowledged write waits to appear in the watch, before the map asks for it. */
@@ -28,7 +29,7 @@ export interface LiveMapOptions {
   readonly order?: "map" | "key";
 }
 
-export interface LiveMapEnvironment {
+export interface LiveMapEnvironment extends HeldKeysEnvironment {
   readonly stream: ChangeStream;
   readonly timeoutMs: number;
   write(
@@ -58,9 +59,14 @@ export class LiveMap<Value = unknown> {
   status: "connecting" | "live" | "closed" = "connecting";
   /** Why the connection was lost, or why the map has closed itself. */
   error: HttpClientError | undefined;
-  /** Whether the map may lack writes of others: it is not `live`, or its node is silent, unready, draining or cut off. */
+  /**
+   * Whether the map may lack writes of others: it is not `live`, its node is silent, unready, draining or cut off, or it shows own
+   * writes that have not reached its node.
+   */
   mayBeStale: boolean = true;
   #isDoubted = false;
+  /** Whether it has had `ready` from a node that is not in doubt. */
+  #isCurrent = false;
   readonly #environment: LiveMapEnvironment;
   readonly #options: LiveMapOptions;
   readonly #subscriber: Subscriber;
@@ -68,6 +74,8 @@ export class LiveMap<Value = unknown> {
   #confirmed = new Map<string, unknown>();
   /** The latest unconfirmed write of each key. */
   readonly #own = new Map<string, OwnWrite>();
+  /** Between those two. */
+  readonly #held: HeldKeys;
   #snapshot: Map<string, unknown> | undefined;
   /** Whether the current connection has sent `ready`. */
   #isReady = false;
@@ -84,6 +92,7 @@ export class LiveMap<Value = unknown> {
     if (order !== "map" && order !== "key") throw new TypeError('order must be "map" or "key"');
     this.#line = new WriteLine(order === "map" ? 1 : CONCURRENT_WRITES);
     this.#environment = environment;
+    this.#held = new HeldKeys(environment, (keys) => this.#changed(keys));
     this.#options = sent;
     this.#subscriber = {
       group,
@@ -103,13 +112,15 @@ export class LiveMap<Value = unknown> {
 
   /** Returns the value of a key, or undefined. */
   get(key: string): Value | undefined {
-    return (this.#own.has(key) ? this.#own.get(key)?.value : this.#confirmed.get(key)) as Value | undefined;
+    if (this.#own.has(key)) return this.#own.get(key)?.value as Value | undefined;
+    return (this.#held.values.has(key) ? this.#held.values : this.#confirmed).get(key) as Value | undefined;
   }
 
   /** Returns a copy of all entries, which is the same object until the next change. It needs no `this`. */
   readonly snapshot = (): ReadonlyMap<string, Value> => {
     if (this.#snapshot === undefined) {
       this.#snapshot = new Map(this.#confirmed);
+      for (const [key, value] of this.#held.values) put(this.#snapshot, key, value);
       for (const [key, { value }] of this.#own) put(this.#snapshot, key, value);
     }
     return this.#snapshot as Map<string, Value>;
@@ -154,7 +165,8 @@ export class LiveMap<Value = unknown> {
 
   /** Ends the watch; idempotent. Earlier writes are still sent. */
   close(): void {
-    [this.status, this.mayBeStale] = ["closed", true];
+    this.status = "closed";
+    this.#held.close();
     clearTimeout(this.#timer);
     this.#environment.stream.remove(this.#subscriber);
     this.#changed([]);
@@ -186,6 +198,7 @@ export class LiveMap<Value = unknown> {
       tokens.delete(write.key);
       if (tokens.set(write.key, sessionToken).size > TOKENS_MAX) tokens.delete(tokens.keys().next().value as string);
       write.isStored = true;
+      this.#held.values.delete(write.key);
       if (write.isSeen || this.#shows(write)) this.#drop(write);
       else this.#confirmLater();
     } catch (error) {
@@ -230,7 +243,8 @@ export class LiveMap<Value = unknown> {
     const tokens = new Set<string>();
     this.#isReady = false;
     for (const write of this.#stored()) {
-      const token = this.#tokens.get(write.key);
+      // A node that is not linked with the one that took the write would keep the whole watch waiting.
+      const token = this.#environment.mayLack(write.key) ? undefined : this.#tokens.get(write.key);
       if (token !== undefined && tokens.size < room) tokens.add(token);
       write.isAwaited = token === undefined || tokens.has(token);
     }
@@ -240,17 +254,25 @@ export class LiveMap<Value = unknown> {
   #receive(event: string, { digest = "", type, value = {}, changes }: WatchBody): void {
     if (this.status === "closed") return;
     if (event === "ready") {
-      [this.status, this.error, this.#isReady, this.mayBeStale] = ["live", undefined, true, this.#isDoubted];
-      for (const write of this.#stored()) if (write.isAwaited) this.#drop(write);
+      [this.status, this.error, this.#isReady, this.#isCurrent] = ["live", undefined, true, !this.#isDoubted];
+      for (const write of this.#stored().filter(({ isAwaited }) => isAwaited)) {
+        if (!this.#shows(write)) this.#held.hold(write.key, write.value);
+        this.#drop(write);
+      }
       this.#confirmLater();
       return this.#changed([]);
     }
     if (typeof value !== "object" || value === null || Array.isArray(value))
       return this.#fail(watchError("TYPE_CONFLICT", `${this.#subscriber.group} is a ${type}, not a map`), true);
     if (changes === undefined) this.#type = type;
+    const former = this.#isReady || this.#tokens.size === 0 ? undefined : this.snapshot();
     const keys = changes === undefined ? this.#replace(valueFromJson(value) as object) : this.#apply(changes);
     this.#subscriber.digest = digest;
     for (const key of keys) {
+      // The first events of a connection may come from a node that is behind. Later ones are news.
+      if (former === undefined || !this.#tokens.has(key) || this.#shows({ key, value: former.get(key) }))
+        this.#held.values.delete(key);
+      else if (!this.#own.has(key)) this.#held.hold(key, former.get(key));
       const write = this.#own.get(key);
       if (write !== undefined && (write.isSeen ||= this.#shows(write)) && write.isStored) this.#own.delete(key);
     }
@@ -274,25 +296,27 @@ export class LiveMap<Value = unknown> {
   #doubt(isDoubted: boolean): void {
     this.#isDoubted = isDoubted;
     // At a new node, the map is current only after `ready`.
-    if (this.mayBeStale === isDoubted || !(isDoubted || this.#isReady)) return;
-    this.mayBeStale = isDoubted;
+    if (this.#isCurrent !== isDoubted || !(isDoubted || this.#isReady)) return;
+    this.#isCurrent = !isDoubted;
     this.#changed([]);
   }
 
   #fail(error: HttpClientError, isFinal: boolean): void {
     if (this.status === "closed") return;
-    [this.status, this.error, this.#isReady, this.mayBeStale] = ["connecting", error, false, true];
+    [this.status, this.error, this.#isReady, this.#isCurrent] = ["connecting", error, false, false];
     this.#forgetLost(error);
     if (!isFinal) return this.#changed([]);
     const keys = [...this.snapshot().keys()];
     this.#confirmed.clear();
     this.#own.clear();
+    this.#held.values.clear();
     this.#changed(keys);
     this.close();
   }
 
   #changed(keys: readonly string[]): void {
     if (keys.length > 0) this.#snapshot = undefined;
+    this.mayBeStale = this.status !== "live" || !this.#isCurrent || this.#held.values.size > 0;
     for (const listener of Array.from(this.#listeners)) {
       try {
         listener(keys);

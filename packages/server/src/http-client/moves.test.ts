@@ -37,6 +37,14 @@ test.for([false, true])("a node that is cut off gets no further call, with batch
   expect((await a.call("GET", "/v1/groups/none", { token: "wrong" })).headers["node-avoid"]).toBe("cut-off");
 });
 
+test("a quorum read that times out is repeated at the next node", async () => {
+  const { client, silence } = await cluster({
+    fetch: (url, options) => fetch(url.replace("consistency", "timeoutMs=2000&consistency"), options),
+  });
+  silence();
+  expect(await client.read("m", { consistency: 1 })).toMatchObject({ value: { old: 1 } });
+});
+
 test("without a better node, calls and maps stay and work; they move once there is one", async () => {
   const { network, a, b, c, client, cut } = await cluster();
   const map = client.liveMap("m");
@@ -72,6 +80,32 @@ test("a removal follows its write to the node that is cut off, and other writes 
   network.heal();
   await b.node.connect("memory:/a");
   for (const each of [a, b]) await expect.poll(() => valueAt(each)).toEqual({ beat: 2 });
+});
+
+test("a live map keeps its own writes in view until they reach its new node", async () => {
+  const { network, b, client, silence, cut } = await cluster();
+  const map = client.liveMap("m");
+  onTestFinished(() => map.close());
+  await map.ready();
+  silence();
+  await Promise.all([map.set("mine", 1), map.delete("old")]);
+  await client.write("m", set("seen", 1));
+  await expect.poll(() => map.get("seen")).toBe(1);
+  const shown = new Set<string>();
+  const stop = map.subscribe(() => shown.add(`${String(map.get("mine"))} ${String(map.get("old"))}`));
+  await (await b.node.open("m", lwwMap())).mutate((entries) => entries.set("theirs", 1));
+  await cut();
+  await expect.poll(() => map.get("theirs")).toBe(1);
+  await client.read("m");
+  expect([[...shown], map.mayBeStale]).toEqual([["1 undefined"], true]);
+  stop();
+  await map.delete("mine");
+  expect(map.get("mine")).toBeUndefined();
+  network.heal();
+  await b.node.connect("memory:/a");
+  await expect
+    .poll(() => [Object.fromEntries(map.snapshot()), map.mayBeStale])
+    .toEqual([{ seen: 1, theirs: 1 }, false]);
 });
 
 test("a removal whose write is only at a dead node fails once, and says why", async () => {

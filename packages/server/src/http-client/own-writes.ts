@@ -23,26 +23,50 @@ const TOKENS_PER_NODE = 3;
 
 /** One token for each group would make all its keys wait for a write that only a dead node has. */
 export class OwnWrites {
-  /** For each group: its last writes, those that concern all of it, and those of each key. The least recently written come first. */
-  readonly #slots = new Map<string, OwnWrite[]>();
+  /** For each group: its last writes, those that concern all of it, and those of each key. */
+  #slots = new Map<string, readonly OwnWrite[]>();
+  /** The slots before those. Dropping a whole map costs less than keeping one in the order of use. */
+  #olderSlots = new Map<string, readonly OwnWrite[]>();
+  readonly #urls = new Set<string>();
 
   record(group: string, keys: Keys, url: string, sessionToken: string): void {
     const write: OwnWrite = { sessionToken, url, atMs: performance.now() };
-    for (const slot of [...(keys?.map((key) => keySlot(group, key)) ?? [wholeSlot(group)]), lastSlot(group)]) {
-      const former = this.#slots.get(slot)?.filter(({ holder, isAbandoned }) => holder !== url && !isAbandoned) ?? [];
-      const here = former.filter((each) => each.url === url).slice(1 - TOKENS_PER_NODE);
-      this.#slots.delete(slot);
-      this.#slots.set(slot, [...former.filter((each) => each.url !== url), ...here, write]);
+    if (this.#slots.size > SLOTS_MAX) [this.#olderSlots, this.#slots] = [this.#slots, new Map()];
+    this.#urls.add(url);
+    if (keys === undefined) this.#add(wholeSlot(group), write);
+    else for (const key of keys) this.#add(keySlot(group, key), write);
+    this.#add(lastSlot(group), write);
+  }
+
+  /** The latest write comes first. */
+  #add(slot: string, write: OwnWrite): void {
+    const writes = [write];
+    let here = 1;
+    for (const former of this.#get(slot)) {
+      if (former.holder === write.url || former.isAbandoned === true) continue;
+      if (former.url !== write.url || here++ < TOKENS_PER_NODE) writes.push(former);
     }
-    for (const slot of this.#slots.keys()) if (this.#slots.size <= SLOTS_MAX || !this.#slots.delete(slot)) break;
+    this.#slots.set(slot, writes);
+  }
+
+  #get(slot: string): readonly OwnWrite[] {
+    return this.#slots.get(slot) ?? this.#olderSlots.get(slot) ?? [];
+  }
+
+  /** Whether a node other than this one has ever acknowledged a write. */
+  hasUsedOther(url: string): boolean {
+    return this.#urls.size > Number(this.#urls.has(url));
   }
 
   /** The writes of these keys that the node at `url` may lack, in one list for each node that has acknowledged some. */
   missingAt(url: string, group: string, keys: Keys): OwnWrite[][] {
     const slots =
       keys === undefined ? [lastSlot(group)] : [wholeSlot(group), ...keys.map((key) => keySlot(group, key))];
-    const writes = new Set(slots.flatMap((slot) => this.#slots.get(slot) ?? []));
-    const missing = [...writes].filter((write) => write.url !== url && write.holder !== url && !write.isAbandoned);
+    const missing: OwnWrite[] = [];
+    for (const slot of slots)
+      for (const write of this.#get(slot))
+        if (write.url !== url && write.holder !== url && write.isAbandoned !== true) missing.push(write);
+    if (missing.length === 0) return [];
     missing.sort((a, b) => b.atMs - a.atMs);
     return [...new Set(missing.map((write) => write.url))].map((from) => missing.filter((write) => write.url === from));
   }
@@ -50,7 +74,7 @@ export class OwnWrites {
 
 /** The header for the writes of one node, the latest first. */
 export function tokensOf(writes: readonly OwnWrite[]): string {
-  return [...new Set(writes.slice(0, TOKENS_PER_NODE).map(({ sessionToken }) => sessionToken))].join(", ");
+  return [...new Set(writes.map(({ sessionToken }) => sessionToken))].slice(0, TOKENS_PER_NODE).join(", ");
 }
 
 const lastSlot = (group: string): string => `last ${group}`;
@@ -69,7 +93,7 @@ export function keysOf(request: OperationsRequest): Keys {
     return isKeyed ? args?.[0] : undefined;
   });
   // A number may be the index of a list, which depends on all elements.
-  return keys.every((key) => typeof key === "string") ? [...new Set(keys)] : undefined;
+  return keys.every((key) => typeof key === "string") ? keys : undefined;
 }
 
 /**
