@@ -15,6 +15,8 @@ export interface Call extends GroupRequest {
   readonly order?: Order;
   /** Whether it is repeated once after `TIMEOUT`, as a quorum read is. */
   triesAnotherNode?: boolean;
+  /** Set once a node did not know the group, which the client may have created at another. */
+  wasUnknown?: boolean;
   /** Called while it waits for a node other than the client's choice. */
   readonly onHeld?: (() => void) | undefined;
 }
@@ -79,8 +81,8 @@ export class Caller {
   }
 
   /** See `HeldKeysEnvironment`. */
-  mayLack(group: string, key: string): boolean {
-    return this.#own !== undefined && this.#own.missingAt(this.#nodes.current ?? "", group, [key]).length > 0;
+  mayLack(group: string, keys: Keys): boolean {
+    return this.#own !== undefined && this.#own.missingAt(this.#nodes.current ?? "", group, keys).length > 0;
   }
 
   /** See `HeldKeysEnvironment`. */
@@ -99,6 +101,7 @@ export class Caller {
     // A proxy that answers the probes itself could send a call round in circles.
     let movesLeft = 2 * this.#nodes.urls.length;
     for (let retries = 0; !signal.aborted; retries++) {
+      if (call.write !== undefined && call.state.url === undefined) this.#nodes.doubtIfIdle();
       const chosen = call.state.url ?? (await this.#nodes.choose(signal));
       const hasMoved = chosen !== undefined && chosen !== call.state.url && this.#own?.hasUsedOther(chosen) === true;
       const place = hasMoved ? await this.#place(chosen, call, signal) : chosen;
@@ -129,7 +132,7 @@ export class Caller {
     const movesOn = outcome.isAvoided === true && call.mayGoElsewhere === true;
     if ("body" in outcome) {
       const token = isChange ? outcome.headers.get("session-token") : null;
-      if (token !== null) this.#own?.record(group, order?.keys, url, token);
+      if (token !== null) this.#own?.record(group, order?.keys, url, token, call.method === "DELETE");
       return movesOn && !isChange ? "at once" : "end";
     }
     if (isChange && outcome.applied !== false) {
@@ -139,6 +142,10 @@ export class Caller {
     }
     // Even a refusal, such as 401 or 404, may only show what that node lacks.
     if (movesOn && (outcome.applied === false || !isChange)) return "at once";
+    if (outcome.code === "UNKNOWN_GROUP" && call.wasUnknown !== true && this.mayLack(group, undefined)) {
+      call.wasUnknown = true;
+      return "at once";
+    }
     if (!outcome.isTransient) {
       // The node may be in a minority, or not have noticed yet that it is cut off.
       if (outcome.code === "TIMEOUT") this.#nodes.doubt(url);
@@ -162,17 +169,20 @@ export class Caller {
     const { group, order, headers } = call;
     if (order === undefined || this.#own === undefined) return url;
     // The caller's token may cover any of them, and `url` would then wait in vain.
-    const hasToken = headers["session-token"] !== undefined;
-    const prefersOrigin = hasToken || order.prefersOrigin === true;
-    for (const awaited of this.#own.missingAt(url, group, hasToken ? undefined : order.keys)) {
+    const needsAll = headers["session-token"] !== undefined || call.wasUnknown === true;
+    for (const awaited of this.#own.missingAt(url, group, needsAll ? undefined : order.keys)) {
       const [{ url: origin, atMs }] = awaited as [OwnWrite];
       const waitMs = Math.ceil(atMs + SPREAD_MS - performance.now());
+      const followsDeletion = awaited.some(({ isDeletion }) => isDeletion);
+      const prefersOrigin = needsAll || followsDeletion || order.prefersOrigin === true;
       if (waitMs <= 0 && !prefersOrigin && order.mayPass()) continue;
       call.onHeld?.();
       const has = await this.#has(url, awaited, call, signal, waitMs);
       if (typeof has !== "boolean") return has;
       if (has) continue;
-      const mayPass = order.mayPass() || order.mayPass(await this.#typeOf(url, call, signal));
+      const mayPass =
+        !(followsDeletion && call.write !== undefined) &&
+        (order.mayPass() || order.mayPass(await this.#typeOf(url, call, signal)));
       if (mayPass && !prefersOrigin) continue;
       const { whyNot, avoidance } = await this.#nodes.ask(origin, signal);
       const isKept = whyNot === undefined ? await this.#has(origin, awaited, call, signal) : undefined;

@@ -2,6 +2,7 @@
 /** @module-tag deep */
 import { lwwMap } from "@coppice/crdt";
 import { createMemoryNetwork } from "@coppice/replication";
+import { setTimeout } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { type Served, TOKEN, serve } from "../http/gateway.test-support.ts";
 import { connectionFailure } from "./failure.ts";
@@ -80,6 +81,37 @@ test("a removal follows its write to the node that is cut off, and other writes 
   network.heal();
   await b.node.connect("memory:/a");
   for (const each of [a, b]) await expect.poll(() => valueAt(each)).toEqual({ beat: 2 });
+});
+
+test("no write passes the client's own deletion, and its own new group is found", async () => {
+  const { network, a, b, client, silence, cut } = await cluster();
+  const increment = { operations: [{ op: "increment" }] };
+  silence();
+  await client.delete("m");
+  await client.write("m", { ...set("first", 1), recreate: true });
+  for (const group of ["kept", "dropped"]) await client.write(group, { ...increment, type: "gcounter" });
+  await cut();
+  await client.write("m", set("second", 1));
+  await client.write("kept", increment);
+  await client.delete("dropped");
+  expect([await client.read("m"), await client.read("kept")]).toMatchObject([{ value: { second: 1 } }, { value: 2 }]);
+  expect(a.node.group("dropped")?.phase).toBe("deleted");
+  network.heal();
+  await b.node.connect("memory:/a");
+  await expect.poll(() => valueAt(b)).toEqual({ first: 1, second: 1 });
+});
+
+test("after an idle time, a write is not sent to the proxy of a dead node", async () => {
+  let isDead = false;
+  const { a, b, client } = await cluster({
+    fetch: async (url, options) =>
+      isDead && url.startsWith(a.gateway.url) ? new Response("", { status: 502 }) : await fetch(url, options),
+  });
+  isDead = true;
+  // Longer than the client trusts a node without a response.
+  await setTimeout(1100);
+  await client.write("m", set("new", 1));
+  await expect.poll(() => valueAt(b)).toEqual({ old: 1, new: 1 });
 });
 
 test("a live map keeps its own writes in view until they reach its new node", async () => {

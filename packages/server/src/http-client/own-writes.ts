@@ -11,6 +11,8 @@ export interface OwnWrite {
   /** The node that has acknowledged it, and when, by `performance.now`. */
   readonly url: string;
   readonly atMs: number;
+  /** A deletion also drops the writes that other nodes take without knowing of it, so no write may pass it. */
+  readonly isDeletion: boolean;
   /** Another node that is known to have it. */
   holder?: string;
   /** Set once calls have stopped waiting for it. */
@@ -23,17 +25,17 @@ const TOKENS_PER_NODE = 3;
 
 /** One token for each group would make all its keys wait for a write that only a dead node has. */
 export class OwnWrites {
-  /** For each group: its last writes, those that concern all of it, and those of each key. */
+  /** For each group: its last writes, its deletions, the writes that concern all of it, and those of each key. */
   #slots = new Map<string, readonly OwnWrite[]>();
   /** The slots before those. Dropping a whole map costs less than keeping one in the order of use. */
   #olderSlots = new Map<string, readonly OwnWrite[]>();
   readonly #urls = new Set<string>();
 
-  record(group: string, keys: Keys, url: string, sessionToken: string): void {
-    const write: OwnWrite = { sessionToken, url, atMs: performance.now() };
+  record(group: string, keys: Keys, url: string, sessionToken: string, isDeletion: boolean): void {
+    const write: OwnWrite = { sessionToken, url, atMs: performance.now(), isDeletion };
     if (this.#slots.size > SLOTS_MAX) [this.#olderSlots, this.#slots] = [this.#slots, new Map()];
     this.#urls.add(url);
-    if (keys === undefined) this.#add(wholeSlot(group), write);
+    if (keys === undefined) this.#add(isDeletion ? deletionSlot(group) : wholeSlot(group), write);
     else for (const key of keys) this.#add(keySlot(group, key), write);
     this.#add(lastSlot(group), write);
   }
@@ -63,7 +65,7 @@ export class OwnWrites {
     const slots =
       keys === undefined ? [lastSlot(group)] : [wholeSlot(group), ...keys.map((key) => keySlot(group, key))];
     const missing: OwnWrite[] = [];
-    for (const slot of slots)
+    for (const slot of [...slots, deletionSlot(group)])
       for (const write of this.#get(slot))
         if (write.url !== url && write.holder !== url && write.isAbandoned !== true) missing.push(write);
     if (missing.length === 0) return [];
@@ -78,6 +80,7 @@ export function tokensOf(writes: readonly OwnWrite[]): string {
 }
 
 const lastSlot = (group: string): string => `last ${group}`;
+const deletionSlot = (group: string): string => `deletion ${group}`;
 const wholeSlot = (group: string): string => `whole ${group}`;
 const keySlot = (group: string, key: string): string => `${group.length} ${group}${key}`;
 
