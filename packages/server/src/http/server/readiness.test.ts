@@ -1,7 +1,10 @@
 import { gCounter } from "@coppice/crdt";
+import { createMemoryNetwork } from "@coppice/replication";
 import { createGroupStore, memoryStorage } from "@coppice/storage";
+import { once } from "node:events";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { serve } from "../gateway.test-support.ts";
+import { WebSocket } from "ws";
+import { TOKEN, serve } from "../gateway.test-support.ts";
 import { Readiness } from "./readiness.ts";
 
 test.each([
@@ -34,3 +37,24 @@ test("a node is ready while snapshots wait for their turn", async () => {
   expect(status).toBe(200);
   await snapshots;
 });
+
+test(
+  "an empty program that was given a peer is not ready until it reaches it, and says why",
+  { tags: "deep" },
+  async () => {
+    const network = createMemoryNetwork();
+    const dialling = Object.defineProperty(network.transport("new"), "approach", { value: "dials" });
+    const { node, call, gateway } = await serve({}, { transport: dialling });
+    const message = expect.stringContaining("has never reached the peers");
+    expect(node.conditions()).toMatchObject([{ kind: "copying", blocksReadiness: true, message }]);
+    expect(await call("GET", "/v1/ready")).toMatchObject({ status: 503, headers: { "node-avoid": "unready" } });
+    const socket = new WebSocket(`${gateway.url}/v1/watch`, { headers: { authorization: `Bearer ${TOKEN}` } });
+    onTestFinished(() => socket.terminate());
+    const [[response]] = await Promise.all([once(socket, "upgrade"), once(socket, "open")]);
+    expect(response.headers["node-avoid"]).toBe("unready");
+    await serve({}, { transport: network.transport("other") });
+    await node.connect("memory:/other");
+    await expect.poll(async () => (await call("GET", "/v1/ready")).status).toBe(200);
+    expect(node.conditions()).toEqual([]);
+  },
+);
