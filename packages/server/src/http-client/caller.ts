@@ -1,46 +1,12 @@
 // Repeats a call until a node has answered it, and decides where each attempt goes.
 import { backoffMs, onAbort, whenAborted, withTimeout } from "@coppice/storage/basics";
 import { withSharedTimeout } from "../shared-timeout.ts";
-import { HttpClientError, type WriteState } from "./error.ts";
+import type { Answer, Call, Outcome } from "./call.ts";
+import { HttpClientError } from "./error.ts";
 import { type Failure, connectionFailure, isOk, responseFailure } from "./failure.ts";
 import type { NodeChoice } from "./node-choice.ts";
-import { type Keys, type OwnWrite, OwnWrites, tokensOf } from "./own-writes.ts";
-import { type GroupRequest, type Reply, type Sender, pathOf, queryOf } from "./sender.ts";
-
-export interface Call extends GroupRequest {
-  /** An attempt ends after a silence of this length. */
-  silenceMs: number;
-  readonly state: WriteState;
-  /** How it follows the client's earlier writes to its group. */
-  readonly order?: Order;
-  /** Whether it is repeated once after `TIMEOUT`, as a quorum read is. */
-  triesAnotherNode?: boolean;
-  /** Set once a node did not know the group, which the client may have created at another. */
-  wasUnknown?: boolean;
-  /** Called while it waits for a node other than the client's choice. */
-  readonly onHeld?: (() => void) | undefined;
-}
-
-interface Order {
-  readonly keys: Keys;
-  /** Whether it goes to the node that took those writes, if it can, even if it may pass. */
-  readonly prefersOrigin?: boolean;
-  /** Whether it may go ahead at a node that lacks those writes, given the group's type if that is known. */
-  mayPass(type?: string): boolean;
-}
-
-export interface Answer {
-  readonly body: unknown;
-  readonly headers: Reply["headers"];
-}
-
-/** `isAvoided`: the response had the header `Node-Avoid`. For `isOfBatch`, see `Reply`. */
-type Outcome = (Answer | Failure) & { readonly isAvoided?: boolean; readonly isOfBatch?: boolean | undefined };
-
-/** A failure of the client's own making: the call waits for these writes. */
-interface Held extends Failure {
-  readonly awaited: readonly OwnWrite[];
-}
+import { type Held, Placement } from "./placement.ts";
+import type { Sender } from "./sender.ts";
 
 export interface CallerEnvironment {
   readonly nodes: NodeChoice;
@@ -51,20 +17,16 @@ export interface CallerEnvironment {
 
 const PAUSE_MS_FIRST = 10;
 const PAUSE_MS_MAX = 500;
-/** A write that has not reached the next node in this time is cut off. A later one then wins by its time, despite some clock skew. */
-const SPREAD_MS = 2000;
-const CHECK_MS_MIN = 250;
 
 export class Caller {
+  readonly placement: Placement;
   readonly #environment: CallerEnvironment;
   readonly #nodes: NodeChoice;
-  /** Undefined if there is no other node to move to. */
-  readonly #own: OwnWrites | undefined;
 
   constructor(environment: CallerEnvironment) {
     this.#environment = environment;
     this.#nodes = environment.nodes;
-    this.#own = environment.nodes.urls.length > 1 ? new OwnWrites() : undefined;
+    this.placement = new Placement(environment.nodes, (...attempt) => this.#attempt(...attempt));
   }
 
   /** Rejects with `HttpClientError`. */
@@ -80,21 +42,6 @@ export class Caller {
     throw new HttpClientError(code, detail, call.state);
   }
 
-  /** See `HeldKeysEnvironment`. */
-  mayLack(group: string, keys: Keys): boolean {
-    return this.#own !== undefined && this.#own.missingAt(this.#nodes.current ?? "", group, keys).length > 0;
-  }
-
-  /** See `HeldKeysEnvironment`. */
-  async lacks(group: string, keys: Keys, signal: AbortSignal): Promise<boolean> {
-    const url = await this.#nodes.choose(signal);
-    const state = { applied: false, url: undefined, idempotencyKey: undefined };
-    const order = { keys, prefersOrigin: true, mayPass: () => true };
-    return (
-      url === undefined || (await this.#place(url, { group, headers: {}, silenceMs: 0, state, order }, signal)) !== url
-    );
-  }
-
   /** The answer, or the last failure; undefined when no node was tried. */
   async #repeat(call: Call, signal: AbortSignal): Promise<Answer | Failure | Held | undefined> {
     let failure: Failure | undefined;
@@ -103,8 +50,8 @@ export class Caller {
     for (let retries = 0; !signal.aborted; retries++) {
       if (call.write !== undefined && call.state.url === undefined) this.#nodes.doubtIfIdle();
       const chosen = call.state.url ?? (await this.#nodes.choose(signal));
-      const hasMoved = chosen !== undefined && chosen !== call.state.url && this.#own?.hasUsedOther(chosen) === true;
-      const place = hasMoved ? await this.#place(chosen, call, signal) : chosen;
+      const hasMoved = chosen !== undefined && chosen !== call.state.url && this.placement.own.hasUsedOther(chosen);
+      const place = hasMoved ? await this.placement.place(chosen, call, signal) : chosen;
       if (typeof place === "string") {
         // An attempt that only this node can serve must not be turned away.
         call.mayGoElsewhere =
@@ -132,7 +79,8 @@ export class Caller {
     const movesOn = outcome.isAvoided === true && call.mayGoElsewhere === true;
     if ("body" in outcome) {
       const token = isChange ? outcome.headers.get("session-token") : null;
-      if (token !== null) this.#own?.record(group, order?.keys, url, token, call.method === "DELETE");
+      if (token !== null && this.#nodes.urls.length > 1)
+        this.placement.own.record(group, order?.keys, url, token, call.method === "DELETE");
       return movesOn && !isChange ? "at once" : "end";
     }
     if (isChange && outcome.applied !== false) {
@@ -142,7 +90,7 @@ export class Caller {
     }
     // Even a refusal, such as 401 or 404, may only show what that node lacks.
     if (movesOn && (outcome.applied === false || !isChange)) return "at once";
-    if (outcome.code === "UNKNOWN_GROUP" && call.wasUnknown !== true && this.mayLack(group, undefined)) {
+    if (outcome.code === "UNKNOWN_GROUP" && call.wasUnknown !== true && this.placement.mayLack(group, undefined)) {
       call.wasUnknown = true;
       return "at once";
     }
@@ -162,75 +110,6 @@ export class Caller {
     else if (call.onHeld !== undefined && state.url !== undefined)
       void this.#nodes.choose(signal).then((chosen) => chosen !== undefined && chosen !== url && call.onHeld?.());
     return "later";
-  }
-
-  /** The node at which a call follows the client's earlier writes: `url` once it has them, or else the node that took them. */
-  async #place(url: string, call: Call, signal: AbortSignal): Promise<string | Failure | Held> {
-    const { group, order, headers } = call;
-    if (order === undefined || this.#own === undefined) return url;
-    // The caller's token may cover any of them, and `url` would then wait in vain.
-    const needsAll = headers["session-token"] !== undefined || call.wasUnknown === true;
-    for (const awaited of this.#own.missingAt(url, group, needsAll ? undefined : order.keys)) {
-      const [{ url: origin, atMs }] = awaited as [OwnWrite];
-      const waitMs = Math.ceil(atMs + SPREAD_MS - performance.now());
-      const followsDeletion = awaited.some(({ isDeletion }) => isDeletion);
-      const prefersOrigin = needsAll || followsDeletion || order.prefersOrigin === true;
-      if (waitMs <= 0 && !prefersOrigin && order.mayPass()) continue;
-      call.onHeld?.();
-      const has = await this.#has(url, awaited, call, signal, waitMs);
-      if (typeof has !== "boolean") return has;
-      if (has) continue;
-      const mayPass =
-        !(followsDeletion && call.write !== undefined) &&
-        (order.mayPass() || order.mayPass(await this.#typeOf(url, call, signal)));
-      if (mayPass && !prefersOrigin) continue;
-      const { whyNot, avoidance } = await this.#nodes.ask(origin, signal);
-      const isKept = whyNot === undefined ? await this.#has(origin, awaited, call, signal) : undefined;
-      if (isKept === true) return origin;
-      // A replacement lacks them too, and nothing leaves a removed node.
-      if (isKept === false || avoidance === "removed") for (const write of awaited) write.isAbandoned = true;
-      else if (!mayPass) {
-        const detail = `an earlier write of this client to ${group} has not reached ${url}, and ${origin}, which took it, ${whyNot ?? "fails"}; start that node, or call again to go on without that write`;
-        return { code: "TIMEOUT", detail, applied: false, isTransient: true, awaited };
-      }
-    }
-    return url;
-  }
-
-  /** Whether a node has these writes, or gets them soon. */
-  async #has(
-    url: string,
-    writes: readonly OwnWrite[],
-    call: Call,
-    signal: AbortSignal,
-    waitMs: number = 0,
-  ): Promise<boolean | Failure> {
-    const found = await this.#describe(url, call, signal, tokensOf(writes), Math.max(waitMs, CHECK_MS_MIN));
-    if (!("body" in found)) {
-      if (found.isTransient) this.#nodes.leave(url);
-      if (found.isTransient || signal.aborted) return { ...found, applied: false };
-      if (found.code === "TIMEOUT") return false;
-      // Only these follow the wait. The call itself will get any other refusal too.
-      if (found.code !== "UNKNOWN_GROUP" && found.code !== "GROUP_DELETED") return true;
-    }
-    for (const write of writes) if (write.url !== url) write.holder = url;
-    return true;
-  }
-
-  #describe(url: string, call: Call, signal: AbortSignal, token?: string, timeoutMs: number = 1): Promise<Outcome> {
-    const { group, state } = call;
-    const path = pathOf(group) + queryOf({ timeoutMs });
-    const headers: Call["headers"] = token === undefined ? {} : { "session-token": token };
-    return this.#attempt(
-      url,
-      { group, path, headers, state, silenceMs: Math.max(call.silenceMs, 2 * SPREAD_MS) },
-      signal,
-    );
-  }
-
-  async #typeOf(url: string, call: Call, signal: AbortSignal): Promise<string | undefined> {
-    const found = await this.#describe(url, call, signal);
-    return "body" in found ? (found.body as { readonly type?: string }).type : undefined;
   }
 
   async #attempt(url: string, call: Call, signal: AbortSignal): Promise<Outcome> {

@@ -15,6 +15,8 @@ export interface OwnWrite {
   readonly isDeletion: boolean;
   /** Another node that is known to have it. */
   holder?: string;
+  /** The type of its group, once a call had to ask for it. */
+  type?: string | undefined;
   /** Set once calls have stopped waiting for it. */
   isAbandoned?: boolean;
 }
@@ -100,15 +102,23 @@ export function keysOf(request: OperationsRequest): Keys {
 }
 
 /**
- * Whether a write has the same effect at a node that lacks earlier ones: it adds, or it wins by its later time.
- *
- * @param type the group's type, if the request does not state it
+ * What a call needs of earlier writes. `passes`: it has the same effect at a node that lacks them, because it adds or wins by its later
+ * time. `removes`: it removes what a node has, and so can be made at each node that has a part. `follows`: it needs them all.
  */
-export function isSelfContained(request: OperationsRequest, type: string | undefined = request.type): boolean {
-  return operationsOf(request).every(({ op, path }) => {
-    if (op === "increment" || op === "decrement" || op === "add") return true;
-    const step = path?.at?.(-1);
-    const target = step === undefined ? type : typeof step === "string" ? undefined : step?.type;
-    return op === "set" && (target === "lww" || target === "lwwmap");
+export type Need = "passes" | "removes" | "follows";
+
+/** As `type op`. An `add` to an `rwset` would lose against the earlier removal. */
+const PASSING = /^((gcounter|pncounter) (in|de)crement|boundedcounter increment|(gset|orset) add|(lww|lwwmap) set)$/;
+const REMOVING = /^(orset|lwwmap|ormap) (delete|clear)$/;
+
+/** @param type the group's type, if the request does not state it */
+export function needOf(request: OperationsRequest, type: string | undefined = request.type): Need {
+  const names = operationsOf(request).map(({ op, path }) => {
+    const steps = Array.isArray(path) ? (path as NonNullable<Operation["path"]>) : [];
+    const types = [type, ...steps.map((step) => (typeof step === "string" ? "ormap" : step?.type))];
+    // An index of a list depends on the earlier writes.
+    return types.slice(0, -1).every((each) => each === "ormap" || each === "struct") ? `${types.at(-1)} ${op}` : "";
   });
+  if (names.every((name) => PASSING.test(name))) return "passes";
+  return names.every((name) => REMOVING.test(name)) ? "removes" : "follows";
 }
