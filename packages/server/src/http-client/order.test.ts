@@ -78,7 +78,7 @@ test.for(seeds(3))("writes across a move end as they do at one node, seed %i", {
           const isDeletion = name !== "linked" && random.chance(0.04);
           const call = (each: HttpClient) => outcomeOf(isDeletion ? each.delete(group) : each.write(group, request));
           log.get(group)?.push(`${name} ${isDeletion ? "deletion" : JSON.stringify(request)}`);
-          expect(await call(client), log.get(group)?.join("\n")).toBe(await call(oracle));
+          expect(await call(client), `${log.get(group)?.join("\n")}`).toBe(await call(oracle));
         }
       }),
     );
