@@ -206,7 +206,7 @@ describe("claims in a fleet", () => {
     ofA.release(ID, "key");
     expect([(await second)?.answer, await total(b)]).toEqual(["done", 1]);
     await ofA.find(ID, "idle").then(() => ofA.keepUnchanged(ID, "idle", "nothing"));
-    expect(await ofB.find(ID, "idle")).toEqual({ answer: "nothing" });
+    expect(await ofB.find(ID, "idle")).toEqual({ answer: "nothing", storedBytes: 7 });
   });
 
   it("let conditional writes take turns", async () => {

@@ -10,7 +10,6 @@ import type { Link } from "@coppice/replication";
 import type { TokenChannel } from "@coppice/replication/admission";
 import { type GroupId, formatGroupId, parseGroupId } from "@coppice/storage/basics";
 import { writePrivate } from "@coppice/storage/private-file";
-import type { Log } from "../daemon/log.ts";
 import { ServerError } from "../error.ts";
 import { readPrivateText } from "../text-file.ts";
 
@@ -27,7 +26,7 @@ export interface AccessGroupsEnvironment {
   readonly own: GroupId | undefined;
   /** Gets all messages, too. Undefined if the node takes no cluster tokens. */
   readonly tokens: TokenChannel | undefined;
-  readonly log: Log;
+  readonly log: (level: "info", event: string, message: string, fields: Record<string, string>) => void;
 }
 
 export class AccessGroups implements TokenChannel, AsyncDisposable {

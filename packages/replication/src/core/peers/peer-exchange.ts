@@ -1,5 +1,4 @@
 import type { Link, PeerId } from "../../transport.ts";
-import type { KnownMembers } from "../membership/known-members.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { Member, Members } from "../wire/messages.ts";
@@ -18,7 +17,8 @@ const DOMAINS_MAX = 16;
 export interface PeerExchangeEnvironment {
   readonly self: PeerId;
   readonly domains: readonly string[] | undefined;
-  known(): KnownMembers;
+  /** The members that this node has met. */
+  known(): { readonly ids: ReadonlySet<PeerId>; isEphemeral(id: PeerId): boolean };
   /** A number below 1. */
   random(): number;
   /** A member that this node should dial may be reached at these addresses. */
