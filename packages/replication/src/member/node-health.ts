@@ -43,7 +43,7 @@ export class NodeHealth {
   #probing: Promise<void> | undefined;
   #probeFailure: unknown;
   #isProbeLate = false;
-  /** Whether it has started empty and with peers. A founder that is told of a peer later stays ready. */
+  /** Whether it has started empty and with peers. A founder that gets a peer later stays ready. */
   #startedToJoin = false;
   #startedNew = false;
 

@@ -108,7 +108,7 @@ test(
       for (const { roll, node } of cluster.daemons) {
         const { known } = new NodeInternals(node as Node).membership;
         expect([...removed].filter((peer) => !roll.isBanned(peer)).length).toBe(0);
-        // The member list shows whoever is admitted and not gone.
+        // The member list shows each admitted peer that has not ended.
         const listed = roll.members().filter((peer) => !known.isGone(peer));
         expect(listed.filter((peer) => !lasting.has(peer)).length).toBe(0);
         expect([...lasting].filter((peer) => !listed.includes(peer))).toEqual([]);
