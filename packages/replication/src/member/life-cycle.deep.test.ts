@@ -36,13 +36,14 @@ async function interruptedCopy(grove: Grove) {
   const a = await grove.start("a", [], on(disks.a));
   for (const id of ["x", "y", "z"]) await put(a, id, randomBytes(300_000).toString("hex"));
   grove.network.setFaults({ bytesPerSecond: 2000 }, "a", "b");
-  const b = await grove.start("b", ["a"], on(disks.b));
+  const options = on(disks.b);
+  const b = await grove.start("b", ["a"], options);
   await expect.poll(() => [a.phase, b.phase]).toEqual(["member", "copying"]);
   grove.network.reset("a", "b");
   await grove.stop("a");
   await expect.poll(() => b.peers()).toEqual([]);
   grove.network.clearFaults();
-  return { disks, b };
+  return { disks, b, storage: options.storage };
 }
 
 test.for(["this version", "0.4.0"])("a first copy that %s has recorded goes on after a restart", async (version) => {
@@ -72,6 +73,26 @@ test.for(["returns", "is forgotten"])("a chain of copying members waits until it
   else b.forgetMember("a");
   await d.caughtUp();
   expect(filled(d)).toBe(what === "returns" ? 3 : 0);
+});
+
+/** Each commit takes much longer than a round trip. */
+function slowDown(storage: ReturnType<typeof createGroupStore>): void {
+  const commit = storage.commit.bind(storage);
+  storage.commit = async (...what) => (await sleep(300), await commit(...what));
+}
+
+test("a chain of copying members waits for the groups that its head has fetched and not stored yet", async () => {
+  await using grove = new Grove();
+  const { disks, storage } = await interruptedCopy(grove);
+  const c = await grove.start("c", ["b"]);
+  await expect.poll(() => c.phase).toBe("copying");
+  await expect(c.caughtUp({ timeoutMs: 200 })).rejects.toMatchObject(TIMEOUT);
+  slowDown(storage);
+  // Statuses pass the large groups on this line.
+  grove.network.setFaults({ bytesPerSecond: 2_000_000 }, "b", "c");
+  await grove.start("a", ["b"], on(disks.a));
+  await expect.poll(() => c.phase, { interval: 1 }).toBe("member");
+  expect(filled(c)).toBe(3);
 });
 
 test("own groups do not complete a first copy whose source has left without having all", async () => {

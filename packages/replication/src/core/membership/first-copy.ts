@@ -36,6 +36,8 @@ export class FirstCopy {
   readonly #known: KnownMembers;
   readonly #sources = new Set<PeerId>();
   #groups = 0;
+  /** Since this member became level with its peers: whether what it has fetched is stored, and so counted. */
+  #level: { isStored: boolean } | undefined;
 
   constructor(environment: CopyEnvironment, survey: Survey, known: KnownMembers) {
     this.#environment = environment;
@@ -81,6 +83,7 @@ export class FirstCopy {
       if (groups > 0 && this.#known.hasLeft(peer.id))
         for (const id of peer.status?.successors ?? []) if (id !== this.#environment.self) this.#sources.add(id);
     }
+    this.#followLevel();
     if (this.#core.storage.failure !== undefined) return false;
     // The heir of a member cannot wait for its other peers, because its source is about to go.
     const isHeir = survey
@@ -89,13 +92,23 @@ export class FirstCopy {
     return ((isHeir || (survey.isLevel && survey.hasWholeSource)) && this.lacking() <= 0) || this.hops() === HOPS_MAX;
   }
 
+  #followLevel(): void {
+    if (!this.#survey.isLevel) this.#level = undefined;
+    else if (this.#level === undefined) {
+      const level = { isStored: false };
+      this.#level = level;
+      this.#core.storage.whenSettled(() => (level.isStored = true));
+    }
+  }
+
   /**
-   * Over how many links more groups may yet come: 1 if this member waits for a source itself, and otherwise one more than its
-   * nearest peer that is copying. Members that wait only for each other count up to `HOPS_MAX`, which means that nobody has more.
+   * Over how many links more groups may yet come: 1 if this member waits for a source or for its storage, and otherwise one more
+   * than its nearest peer that is copying. Members that wait only for each other count up to `HOPS_MAX`, which means that nobody has
+   * more. That count can take less time than one commit.
    */
   hops(): number {
     const linked = this.#survey.sources();
-    if (!this.#survey.isLevel || this.absentSources().length > 0) return 1;
+    if (!this.#survey.isLevel || this.#level?.isStored !== true || this.absentSources().length > 0) return 1;
     const joining = linked.flatMap(({ status }) => (status === undefined || status.phase === "member" ? [] : status));
     return Math.min(HOPS_MAX, ...joining.map(({ hops }) => hops + 1));
   }
