@@ -15,11 +15,11 @@ interface Facts {
   readonly setAside: readonly string[];
 }
 
-/** Its answers are those of the last tick, which follows each commit. */
 export class UploadWatch {
   readonly #node: BaseNode;
   /** With the key of the group that each waits for. */
   readonly #waiting = new Map<() => void, string>();
+  /** In a tab, the facts of the last tick: it gets those of all groups at once. */
   #facts: Facts | undefined;
   #users = 0;
   #stop = (): void => {};
@@ -39,20 +39,24 @@ export class UploadWatch {
     this.#facts = undefined;
     this.#stop = role.driver.subscriptions.ticks.add(() => {
       this.#facts = undefined;
-      if (role.driver.isClosing) return;
-      for (const [wake, key] of this.#waiting)
-        if (!this.#read().unsent.has(key) || this.#read().obstacles.has(key)) wake();
+      if (role.driver.isClosing || this.#waiting.size === 0) return;
+      const { unsent, obstacles } = this.#read(this.#waiting.values());
+      for (const [wake, key] of this.#waiting) if (!unsent.has(key) || obstacles.has(key)) wake();
     });
   }
 
-  #read(): Facts {
+  #read(keys: Iterable<string>): Facts {
     if (this.#facts !== undefined) return this.#facts;
-    const { unsent, obstacles, setAside = [] } = saveFacts(openRole(this.#node));
-    return (this.#facts = { unsent: new Set(unsent), obstacles: new Map(obstacles), setAside });
+    const role = openRole(this.#node);
+    const { unsent, obstacles, setAside = [] } = saveFacts(role, keys);
+    const facts = { unsent: new Set(unsent), obstacles: new Map(obstacles), setAside };
+    if (role.saveFacts !== undefined) this.#facts = facts;
+    return facts;
   }
 
   stateOf(id: GroupId): UploadState {
-    const [{ unsent, obstacles }, key] = [this.#read(), encodeGroupId(id)];
+    const key = encodeGroupId(id);
+    const { unsent, obstacles } = this.#read([key]);
     const obstacle = obstacles.get(key);
     return {
       hasUnsent: unsent.has(key),
@@ -62,7 +66,7 @@ export class UploadWatch {
 
   hasSetAside(below: GroupId): boolean {
     const prefix = selectionOf(below);
-    return this.#read().setAside.some((key) => key.startsWith(prefix));
+    return this.#read([]).setAside.some((key) => key.startsWith(prefix));
   }
 
   /** Calls `wake` in each tick in which a group is sent or has an obstacle; returns how to stop. */
