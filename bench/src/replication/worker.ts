@@ -8,16 +8,26 @@ const ANSWER_MS_MAX = 300_000;
 /** Another process of a measurement; what it can do stands in the file that it runs, `worker-main.ts` if not another. */
 export class Worker {
   readonly #child: ChildProcess;
+  readonly #answerMsMax: number;
 
-  constructor(file: URL = new URL("worker-main.js", import.meta.url), execPath: string = process.execPath) {
+  constructor(
+    file: URL = new URL("worker-main.js", import.meta.url),
+    execPath: string = process.execPath,
+    answerMsMax: number = ANSWER_MS_MAX,
+  ) {
+    this.#answerMsMax = answerMsMax;
     this.#child = fork(fileURLToPath(file), { execPath, execArgv: ["--expose-gc"] });
+  }
+
+  get pid(): number {
+    return this.#child.pid ?? 0;
   }
 
   /** One command at a time; the answer is what its function returns. */
   async ask<Answer>(command: string, parameters: object = {}): Promise<Answer> {
     this.#child.send({ command, parameters });
     const ended = new AbortController();
-    const timer = setTimeout(() => this.#child.kill(), ANSWER_MS_MAX).unref();
+    const timer = setTimeout(() => this.#child.kill(), this.#answerMsMax).unref();
     const exited = once(this.#child, "exit", { signal: ended.signal }).then(([status, signal]) => {
       throw new Error(`the other process ended with ${String(signal ?? status)} at ${command}`);
     });
