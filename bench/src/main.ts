@@ -32,6 +32,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["yjs-writers", "a remote update where up to 4 000 clients have written, beside Yjs: ten seconds"],
   ["sealed", "encrypted groups beside plain ones: half a minute"],
   ["attachments", "files of clients and paired devices: bytes on the line, memory and disk: an hour"],
+  ["bulk", "files and a first copy beside Hyperblobs, Syncthing and a floor, needs Linux: four minutes"],
   ["feeds", "a write with a change feed beside one without, delay and backlog; starts PostgreSQL: two minutes"],
   ["expiry", "three members serve a million expiring keys while one is replaced: five minutes"],
   ["restarts", "outcomes of writes while daemons restart in turn: a minute"],
@@ -60,6 +61,7 @@ const HAVE_FIGURES: ReadonlySet<string> = new Set([
 ]);
 const HAVE_SECTIONS: ReadonlySet<string> = new Set([
   "attachments",
+  "bulk",
   "collections",
   "restarts",
   "stores",
@@ -117,7 +119,7 @@ function commandLine(): {
 const { values, positionals } = commandLine();
 if (values.help) {
   console.log(
-    "npm run bench -- [name…] [--all] [--only SECTION,…] [--systems NAME,…] [--scale FRACTION] [--json FILE] [--traces PATH] [--release PROJECT]\n",
+    "npm run bench -- [name…] [--all] [--only SECTION,…] [--systems NAME,…] [--scale FACTOR] [--json FILE] [--traces PATH] [--release PROJECT]\n",
   );
   for (const [name, what] of BENCHMARKS) console.log(`  ${name.padEnd(12)} ${what}`);
   process.exit();
@@ -144,11 +146,11 @@ if (unknown.length > 0) {
     const args = [
       ...(HAVE_FIGURES.has(name) && values.json !== undefined ? ["--json", values.json] : []),
       ...(name === "traces" && values.traces !== undefined ? ["--traces", values.traces] : []),
-      ...(["peers", "ageing", "editors", "attachments"].includes(name) && values.systems !== undefined
+      ...(["peers", "ageing", "editors", "attachments", "bulk"].includes(name) && values.systems !== undefined
         ? ["--systems", values.systems]
         : []),
       ...(HAVE_SECTIONS.has(name) ? (values.only?.split(",") ?? []) : []),
-      ...(["editors", "expiry"].includes(name) && values.scale !== undefined ? ["--scale", values.scale] : []),
+      ...(["editors", "expiry", "bulk"].includes(name) && values.scale !== undefined ? ["--scale", values.scale] : []),
       ...(name === "stores" && values.release !== undefined ? ["--release", values.release] : []),
       ...(name === positionals[0] ? rows : []),
     ];
