@@ -1,6 +1,6 @@
 /**
  * Attachments of clients and paired devices: bytes on the line, memory, a write beside an upload, disk after a deletion, and
- * many small files.
+ * many small files. `bulk.ts` measures the speed of a large file.
  *
  * Run: `npm run bench -- attachments [--only SECTION,…] [--systems KIND,…] [--json FILE]`.
  */
@@ -106,24 +106,19 @@ async function disk(kind: Kind): Promise<Row[]> {
   await using stage = new Stage(kind);
   await stage.start("hub");
   const [writer, reader] = [await stage.start("writer"), await stage.start("reader")];
-  const startMs = performance.now();
   const ref = await writer.ask<AttachmentRef>("put", { path: stage.file(100) });
   await writer.ask("uploaded", { ref });
-  const uploadedMs = performance.now();
   await reader.ask("read", { ref });
-  const readMs = performance.now();
   await writer.ask("delete", { ref });
   const fullest = (): number =>
     Math.max(...["hub", "writer", "reader"].map((name) => stage.diskBytes(name))) / ref.size;
   const ms = await timeUntil(() => fullest() < 0.2, 150_000);
-  return [
-    ["upload without a limit", 1e5 / (uploadedMs - startMs), "MB/s"],
-    ...(kind === "paired device" ? [] : [["download without a limit", 1e5 / (readMs - uploadedMs), "MB/s"] as const]),
-    ["the fullest disk after deleting 100 MB", fullest(), "x", 0.2, `${kind}, after ${Math.round(ms / 1000)} s`],
-  ];
+  return [["the fullest disk after deleting 100 MB", fullest(), "x", 0.2, `${kind}, after ${Math.round(ms / 1000)} s`]];
 }
 
 async function small(kind: Kind): Promise<Row[]> {
+  // `bulk` measures paired devices. The other kinds also erase their copies.
+  if (kind === "paired device") return [];
   await using stage = new Stage(kind);
   const nodes = [await stage.start("hub"), await stage.start("writer")] as const;
   const written = async (): Promise<number> =>
@@ -132,7 +127,7 @@ async function small(kind: Kind): Promise<Row[]> {
   await nodes[1].ask("putMany", { count, bytes });
   const seconds = (performance.now() - startMs) / 1000;
   // The proofs and the erasing write too. The index stays.
-  for (let second = 0; kind !== "paired device" && (await nodes[1].ask<number>("heldGroups")) > 1; second++) {
+  for (let second = 0; (await nodes[1].ask<number>("heldGroups")) > 1; second++) {
     if (second > 600) throw new Error("the writer has not erased its copies");
     await sleep(1000);
   }
