@@ -130,7 +130,7 @@ export class GroupTable {
   readonly #unlocked = new WeakMap<Group, AnyCrdtType>();
   declare readonly groups: GroupDirectory;
   readonly #active = new Set<Group>();
-  /** The groups that peers have added and that were not unloaded since, the oldest first; see `Housekeeping.unloadArrivals`. */
+  /** The groups that peers have added or copied, and that were not unloaded since, the oldest first; see `Housekeeping.unloadArrivals`. */
   readonly arrivals: Set<Group> = new Set();
   /** The number of groups that the driver has yet to load in the background. */
   plannedLoads = 0;

@@ -17,11 +17,11 @@ it.for([
   expect(looks).toBe(groups * sweeps);
 });
 
-it("unloads new groups of peers during a flood, unless they are open or not stored yet", () => {
-  let now = 0;
+/** Returns a function that adds new groups of peers, and then counts the loaded ones. */
+function receiver(clock = { now: 0 }) {
   const [arrivals, loaded] = [new Set<object>(), new Set<object>()];
   const housekeeping = new Housekeeping(
-    { now: () => now, limits: DEFAULT_LIMITS, idleGraceMs: 60_000, snapshotIntervalMs: () => undefined },
+    { now: () => clock.now, limits: DEFAULT_LIMITS, idleGraceMs: 60_000, snapshotIntervalMs: () => undefined },
     {
       table: { arrivals, unload: (group: object) => arrivals.delete(group) && loaded.delete(group) },
       pipeline: { holds: (group: object) => !("isUnstored" in group) },
@@ -29,17 +29,28 @@ it("unloads new groups of peers during a flood, unless they are open or not stor
       counts: { unloads: 0 },
     } as unknown as HousekeepingEnvironment,
   );
-  const loadedAfter = (count: number, facts: object = {}): number => {
+  return (count: number, facts: object = {}): number => {
     for (let index = 0; index < count; index++) {
-      const group = { engine: { unacknowledged: { isEmpty: true } }, ...facts };
+      const group = { bytes: 100, engine: { unacknowledged: { isEmpty: true } }, ...facts };
       for (const set of [arrivals, loaded]) set.add(group);
     }
     housekeeping.unloadArrivals();
     return loaded.size;
   };
+}
+
+it("unloads new groups of peers during a flood, unless they are open or not stored yet", () => {
+  const clock = { now: 0 };
+  const loadedAfter = receiver(clock);
   loadedAfter(1, { handles: 1 });
   loadedAfter(1, { isUnstored: true });
   expect([loadedAfter(4000), loadedAfter(500), loadedAfter(500)]).toEqual([4002, 2, 2]);
-  now += 10_000;
+  clock.now += 10_000;
   expect(loadedAfter(500)).toBe(502);
+});
+
+it("takes fewer large groups for a flood, but never a handful", () => {
+  const loadedAfter = receiver();
+  expect([loadedAfter(80, { bytes: 100_000 }), loadedAfter(10, { bytes: 100_000 })]).toEqual([80, 0]);
+  expect(receiver()(30, { bytes: 10_000_000 })).toBe(30);
 });

@@ -16,6 +16,9 @@ const MANY_SWEEP_MS = 1000;
 /** So many new groups of peers stay loaded, and more if `idleBytesMax` is above its default. */
 const ARRIVALS_MIN = 4096;
 const IDLE_BYTES_PER_ARRIVAL = 16 * 1024;
+/** A group counts once for each so many of its bytes, but a few large groups are no flood. */
+const ARRIVAL_BYTES = 2048;
+const ARRIVAL_WEIGHT_MAX = 128;
 /** A flood of new groups ends when fewer than `MANY_GROUPS` arrive in this time. */
 const FLOOD_MS = 2000;
 
@@ -53,6 +56,7 @@ export class Housekeeping {
   readonly #comparedAt = new WeakMap<Group, number>();
   readonly #sweeps = new SweepPace();
   #floodAt = -Infinity;
+  #arrivalsWeighed = 0;
   #sweptAt = -Infinity;
 
   constructor(options: HousekeepingOptions, environment: HousekeepingEnvironment) {
@@ -77,14 +81,18 @@ export class Housekeeping {
   }
 
   /**
-   * Unloads the groups that peers add, while they come in a flood. A joining member uses few of them, and they would fill the
-   * room for idle groups many times over.
+   * Unloads the groups that peers add or copy, while they come in a flood. Neither end of a first copy uses many of them, and
+   * they would fill the room for idle groups many times over.
    */
   unloadArrivals(): void {
     const { arrivals } = this.#environment.table;
     const now = this.#options.now();
     const room = Math.max(ARRIVALS_MIN, this.#options.limits.idleBytesMax / IDLE_BYTES_PER_ARRIVAL);
-    if (arrivals.size <= (Math.abs(now - this.#floodAt) < FLOOD_MS ? MANY_GROUPS : room)) return;
+    const isFlood = Math.abs(now - this.#floodAt) < FLOOD_MS;
+    // Groups that merely stay loaded are not weighed at each tick.
+    if (!isFlood && arrivals.size === this.#arrivalsWeighed) return;
+    this.#arrivalsWeighed = arrivals.size;
+    if (!outweighs(arrivals, isFlood ? MANY_GROUPS : room)) return;
     this.#floodAt = now;
     for (const group of arrivals) {
       if (group.engine === undefined || group.handles > 0 || group.watchers > 0) arrivals.delete(group);
@@ -169,4 +177,11 @@ export class Housekeeping {
     this.#environment.pipeline.snapshotDue(group, isOptional);
     this.#environment.wake();
   }
+}
+
+function outweighs(groups: ReadonlySet<Group>, room: number): boolean {
+  if (groups.size > room || groups.size * ARRIVAL_WEIGHT_MAX <= room) return groups.size > room;
+  let weight = 0;
+  for (const { bytes } of groups) weight += Math.min(Math.max(1, bytes / ARRIVAL_BYTES), ARRIVAL_WEIGHT_MAX);
+  return weight > room;
 }
