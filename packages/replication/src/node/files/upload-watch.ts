@@ -5,7 +5,7 @@ import { selectionOf } from "../../core/directory/selections.ts";
 import { type BaseNode, openRole } from "../base-node.ts";
 import type { Role } from "../role.ts";
 import type { SaveState } from "../save-state.ts";
-import { saveFacts } from "../unsent-groups.ts";
+import { saveFacts, searchInTicks } from "../unsent-groups.ts";
 
 export type UploadState = Pick<SaveState, "hasUnsent" | "obstacle" | "obstacleCode">;
 
@@ -13,6 +13,11 @@ interface Facts {
   readonly unsent: ReadonlySet<string>;
   readonly obstacles: ReadonlyMap<string, string>;
   readonly setAside: readonly string[];
+}
+
+/** For background work that reads a save state: unlike `subscribe`, it skips ticks while the groups are many. */
+export function pollSaveState(node: BaseNode, read: () => void): () => void {
+  return searchInTicks(openRole(node), read);
 }
 
 export class UploadWatch {
