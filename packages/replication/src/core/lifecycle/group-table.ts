@@ -26,6 +26,7 @@ import type { StepQueue, Steps } from "../steps.ts";
 import { type LoadAdmission, storedBytes } from "./load-admission.ts";
 import type { LargeWriteRules } from "./large-writes.ts";
 import { LoadQueue } from "./load-queue.ts";
+import { wholeSnapshot } from "./whole-snapshot.ts";
 import type { GroupRef } from "../wire/messages.ts";
 import { type EngineArguments, type EngineEnvironment, GroupEngine } from "../group/engine.ts";
 import type { UnseenWrites } from "../directory/unseen-writes.ts";
@@ -138,6 +139,8 @@ export class GroupTable {
   #hasToldFull = false;
   #lastSerial = 0;
   readonly #loading = new Map<Group, ((group: Group) => void)[]>();
+  /** The groups that are being read only for `loadOrPass`. */
+  readonly #passing = new Map<Group, (snapshot: GroupSnapshot) => void>();
   /** Groups that were read, and wait for memory or are being decoded, each with its engine to be. */
   readonly #restoring = new Map<Group, GroupEngine>();
 
@@ -279,6 +282,7 @@ export class GroupTable {
    * waits for it, so it is read before those that nobody waits for.
    */
   load(group: Group, then?: (group: Group) => void, isAwaited: boolean = false): void {
+    this.#passing.delete(group);
     this.groups.keepAwake(group);
     group.usedAt = this.#environment.engine.now();
     if (group.phase === "active") return then?.(group);
@@ -296,8 +300,31 @@ export class GroupTable {
     else this.loaded(group, undefined);
   }
 
+  /**
+   * As `load`. But if one snapshot is all of the group, and nobody else asks for the group during the read, `pass` gets that
+   * snapshot in place of `then`, and the group is not decoded.
+   */
+  loadOrPass(group: Group, then: (group: Group) => void, pass: (snapshot: GroupSnapshot) => void): void {
+    const isAlone = group.phase === "stored" && group.isStored;
+    this.load(group, then);
+    if (isAlone && group.phase === "loading") this.#passing.set(group, pass);
+  }
+
+  #passes(group: Group, stored: StoredGroup | undefined): boolean {
+    const pass = this.#passing.get(group);
+    if (pass === undefined || !this.#passing.delete(group) || group.phase !== "loading") return false;
+    const snapshot = stored && wholeSnapshot(group, stored, this.#types.get(group.typeName));
+    if (snapshot === undefined) return false;
+    this.#queue.done(group);
+    group.phase = "stored";
+    this.#loading.set(group, [() => pass(snapshot)]);
+    this.#resume(group);
+    return true;
+  }
+
   /** What is stored of a group that the core asked for. */
   loaded(group: Group, stored: StoredGroup | undefined): void {
+    if (this.#passes(group, stored)) return;
     if (group.phase !== "loading") return this.#queue.done(group);
     const engine = this.#newEngine(group);
     if (stored !== undefined) return this.#admit(group, engine, stored);
@@ -405,6 +432,7 @@ export class GroupTable {
    */
   loadFailed(group: Group, error: unknown): void {
     this.#queue.done(group);
+    this.#passing.delete(group);
     // It was deleted or created anew meanwhile.
     if (group.phase !== "loading") return;
     group.failure = error;

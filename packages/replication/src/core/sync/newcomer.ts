@@ -25,14 +25,14 @@ export class Newcomer {
   }
 
   /** A member that selects groups never learns the epochs of all. */
-  get #assumesEpochs(): boolean {
+  get assumesEpochs(): boolean {
     const { wasNeverLinked, hasCaughtUp } = this.#membership;
     return wasNeverLinked && (!hasCaughtUp || this.#core.selection.isPartial);
   }
 
   /** Whether a loaded group holds only own writes in an assumed epoch, which no other member can have. */
   isUnshared({ key, engine }: Group): boolean {
-    if (!this.#assumesEpochs || this.#shared.has(key) || engine?.epoch !== 1) return false;
+    if (!this.assumesEpochs || this.#shared.has(key) || engine?.epoch !== 1) return false;
     // An editor may have sent its copy of the document from before a restore.
     if (engine.isDocument) return false;
     return [...engine.vector].every(([actor]) => engine.incarnation.isOwn(actor));
