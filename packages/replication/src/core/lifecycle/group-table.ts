@@ -326,7 +326,15 @@ export class GroupTable {
   loaded(group: Group, stored: StoredGroup | undefined): void {
     if (this.#passes(group, stored)) return;
     if (group.phase !== "loading") return this.#queue.done(group);
-    const engine = this.#newEngine(group);
+    let engine: GroupEngine;
+    try {
+      engine = this.#newEngine(group);
+    } catch (error) {
+      // The type cannot make a state, such as one whose library does not load. A caller that creates the group gets that error itself.
+      this.loadFailed(group, error);
+      if (stored === undefined && group.handles > 0) throw error;
+      return;
+    }
     if (stored !== undefined) return this.#admit(group, engine, stored);
     this.#queue.done(group);
     if (group.isStored) {
