@@ -2,6 +2,7 @@ import { membersOf } from "../core/member-protocol.ts";
 import { NOTICE_CODES } from "../core/notice.ts";
 import type { Peer } from "../core/peers/peer.ts";
 import type { Driver } from "../node/driver.ts";
+import { phaseOf } from "../node/group-status.ts";
 import type { Metric, MetricSample, MetricsRegistry } from "../metrics.ts";
 import { clientsOf } from "../serving/protocol.ts";
 import { CONDITION_KINDS, type Condition, type ConditionKind } from "./condition.ts";
@@ -220,7 +221,8 @@ function walkOver(driver: Driver): Walk {
   };
   const { groups } = driver.core;
   for (const group of groups.views()) {
-    phases.set(group.phase, (phases.get(group.phase) ?? 0) + 1);
+    const phase = phaseOf(driver.core, group);
+    phases.set(phase, (phases.get(phase) ?? 0) + 1);
     sums.events += group.vector.total();
     sums.actors = Math.max(sums.actors, group.vector.size);
     sums.pendingBytes += group.engine?.pending.bytes ?? 0;
