@@ -47,12 +47,16 @@ export function packaged(name: string): string {
 }
 
 function assignments(file: string, line: RegExp): Variables {
-  const pairs = line.exec(packaged(file))?.[1]?.split(" ") ?? [];
+  const pairs = [...packaged(file).matchAll(line)].flatMap((match) => match[1]?.split(" ") ?? []);
   return Object.fromEntries(pairs.map((pair) => pair.split("=") as [string, string]));
 }
 
-export const IMAGE_VARIABLES: Variables = assignments("Dockerfile", /^ENV (.*)$/m);
-export const UNIT_VARIABLES: Variables = assignments("coppice.service", /^Environment=(.*)$/m);
+/** A test must not write to the image's cache directory on the machine that runs it. */
+export const IMAGE_VARIABLES: Variables = {
+  ...assignments("Dockerfile", /^ENV (.*)$/gm),
+  NODE_DISABLE_COMPILE_CACHE: "1",
+};
+export const UNIT_VARIABLES: Variables = assignments("coppice.service", /^Environment=(.*)$/gm);
 export const RESOURCES: readonly Resource[] = parseAllDocuments(packaged("kubernetes.yaml")).map(
   (document) => document.toJS() as Resource,
 );
@@ -99,8 +103,12 @@ export interface Service {
 }
 
 /** `coppice start` with nothing but an environment, as supervisors run it. A line that is no JSON fails the test run. */
-export async function startService(env: Variables, args: readonly string[] = ["start"]): Promise<Service> {
-  const child = spawn(process.execPath, [COMMAND, ...args], { env });
+export async function startService(
+  env: Variables,
+  args: readonly string[] = ["start"],
+  [node, script]: readonly [string, string] = [process.execPath, COMMAND],
+): Promise<Service> {
+  const child = spawn(node, [script, ...args], { env });
   const closed = once(child, "close");
   const stop = async (signal: NodeJS.Signals): Promise<number | null> => {
     child.kill(signal);

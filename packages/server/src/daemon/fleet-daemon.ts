@@ -1,4 +1,4 @@
-// Runs one server of a fleet as a service. It writes no files.
+// Runs one server of a fleet as a service. It stores nothing in files.
 import { setTimeout as delay } from "node:timers/promises";
 import { createNode } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
@@ -14,7 +14,7 @@ import { loadFeeds } from "./feed-module.ts";
 import type { FleetOptions } from "./fleet-settings.ts";
 import type { Log } from "./log.ts";
 import { followRenewals, limitOptions, logFailures, logStopping, nodeLogger, policiesOf } from "./serving.ts";
-import { availableTypes, checkDomainTypes } from "./types.ts";
+import { checkDomainTypes, daemonTypes } from "./types.ts";
 import { loadViews } from "./view-modules.ts";
 
 /** The errors of a start that may end by themselves. */
@@ -46,7 +46,7 @@ async function serve(options: FleetOptions, log: Log, stop: AbortSignal, onReady
   checkBind(listening.host, listening.allowRemote || listening.tls !== undefined);
   const access =
     options.access && (await (await import("./access.ts")).daemonAccess(options.access, log, listening.compression));
-  const types = await availableTypes();
+  const types = await daemonTypes(options, log);
   checkDomainTypes(options.domains, types);
   const views = await loadViews(options.views);
   const feeds = await loadFeeds(options.feeds);

@@ -3,10 +3,9 @@ import type * as Automerge from "@automerge/automerge";
 import { CrdtError, limitAutomergeChanges } from "@coppice/crdt";
 import type { AutomergeMutator, AutomergeView } from "@coppice/crdt/automerge";
 import type { YjsMutator, YjsView } from "@coppice/crdt/yjs";
-import type * as CoppiceYjs from "@coppice/crdt/yjs";
-import type * as Yjs from "yjs";
 import { ServerError } from "../../error.ts";
 import type { TypeRegistry } from "../groups/operations.ts";
+import { type YjsLibrary, automergeLibrary, yjsLibrary } from "./libraries.ts";
 
 /** How one type of documents is read and written. */
 export interface DocumentFormat {
@@ -19,31 +18,17 @@ export interface DocumentFormat {
   apply(mutator: unknown, update: Uint8Array): string | undefined;
 }
 
-/** The formats of those types whose libraries are there. */
-export async function documentFormats(types: TypeRegistry): Promise<ReadonlyMap<string, DocumentFormat>> {
-  const formats = new Map<string, DocumentFormat>();
-  const yjsTypes = yjsTypesOf(types);
-  if (yjsTypes.length > 0) {
-    const format = yjsFormat(await yjsLibrary());
-    for (const name of yjsTypes) formats.set(name, format);
-  }
-  if (types.find("automerge") !== undefined) {
-    formats.set("automerge", automergeFormat(await import("@automerge/automerge")));
-  }
-  return formats;
+/** Rejects with `INVALID_REQUEST` for a type that is no document, or that the gateway lacks. */
+export async function documentFormat(types: TypeRegistry, name: string): Promise<DocumentFormat> {
+  const type = types.find(name);
+  if (type !== undefined && name === "automerge") return automergeFormat(await automergeLibrary(type));
+  if (type !== undefined && yjsTypesOf(types).includes(name)) return yjsFormat(await yjsLibrary(type));
+  throw new ServerError("INVALID_REQUEST", `a ${name} is not a document; read its value and use operations`);
 }
 
 /** The names of the Yjs types that a gateway has: with garbage collection, and without. */
 export function yjsTypesOf(types: TypeRegistry): readonly string[] {
   return ["yjs", "yjs-history"].filter((name) => types.find(name) !== undefined);
-}
-
-/** Yjs, which is an optional dependency, and what this project adds to it. */
-export type YjsLibrary = typeof Yjs & typeof CoppiceYjs;
-
-export async function yjsLibrary(): Promise<YjsLibrary> {
-  const [yjs, ours] = await Promise.all([import("yjs"), import("@coppice/crdt/yjs")]);
-  return { ...yjs, ...ours };
 }
 
 function yjsFormat(yjs: YjsLibrary): DocumentFormat {

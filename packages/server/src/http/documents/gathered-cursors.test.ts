@@ -2,7 +2,7 @@ import { yjsDoc } from "@coppice/crdt/yjs";
 import { createNode } from "@coppice/replication";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as Y from "yjs";
-import { yjsLibrary } from "./document-formats.ts";
+import { yjsLibrary } from "./libraries.ts";
 import { DEFLATE_OPTIONS } from "../server/socket-compression.ts";
 import { type YjsClient, YjsRoom } from "./yjs-room.ts";
 import {
@@ -61,7 +61,7 @@ class Editor implements YjsClient {
 async function meet(count: number) {
   const type = yjsDoc();
   const node = await createNode({ types: [type] });
-  const room = new YjsRoom(await yjsLibrary(), await node.open(["note"], type), () => []);
+  const room = new YjsRoom(await yjsLibrary(type), await node.open(["note"], type), () => []);
   const [ann, bob] = [new Editor(room), new Editor(room)];
   const others = Array.from({ length: count - 2 }, () => new Editor(room));
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });

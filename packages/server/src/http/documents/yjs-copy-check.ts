@@ -1,7 +1,7 @@
 // Keeps an editor out of the room of a restored document until its copy is known to have none of the dropped edits.
 import type * as Yjs from "yjs";
 import { ServerError } from "../../error.ts";
-import type { YjsLibrary } from "./document-formats.ts";
+import type { YjsLibrary } from "./libraries.ts";
 import { outdatedCopy, yjsMark } from "./epoch-marks.ts";
 import {
   MESSAGE_AWARENESS,

@@ -7,6 +7,7 @@ import { ServerError } from "../../error.ts";
 import { AutomergeRoom } from "../documents/automerge-room.ts";
 import { type AutomergeEnvironment, AutomergeSession, peerMetadata } from "../documents/automerge-session.ts";
 import { openForRoom } from "../documents/epoch-marks.ts";
+import { automergeLibrary } from "../documents/libraries.ts";
 import type { RouteContext } from "../groups/context.ts";
 import { VERSION_PARAMETER, refuseWithClose, versionOf } from "../documents/refusals.ts";
 import { Rooms } from "../documents/rooms.ts";
@@ -19,20 +20,16 @@ const AUTOMERGE_TYPE = "automerge";
  * What the WebSocket adapter of automerge-repo connects to: `new WebSocketClientAdapter(url +
  * "/v1/automerge-repo?token=TOKEN")`. Its document `ID` is the group `[domain, ID]`.
  */
-export function automergeRoutes(
-  app: FastifyInstance,
-  context: RouteContext,
-  automerge: typeof Automerge,
-  domain: string,
-): void {
+export function automergeRoutes(app: FastifyInstance, context: RouteContext, domain: string): void {
   const counts = new Map<string, number>();
-  const environment: AutomergeEnvironment = {
+  let environment: AutomergeEnvironment | undefined;
+  const environmentOf = (automerge: typeof Automerge): AutomergeEnvironment => ({
     ...context,
     metadata: peerMetadata(context.fleet?.id ?? context.node.id),
     rooms: new Rooms(context.watchers, (id) => openRoom(context, automerge, id, counts)),
     groupOf: (documentId) => [domain, documentId],
     hasHeads: (message) => headsOf(automerge, message) > 0,
-  };
+  });
   app.get(
     "/v1/automerge-repo",
     {
@@ -57,7 +54,13 @@ export function automergeRoutes(
     },
     (socket, request) => {
       const guarded = new GuardedSocket(socket, request, context);
-      void new AutomergeSession(guarded, request.grant, environment, versionOf(request)).run();
+      void automergeLibrary(context.types.get(AUTOMERGE_TYPE)).then(
+        (automerge) => {
+          environment ??= environmentOf(automerge);
+          return new AutomergeSession(guarded, request.grant, environment, versionOf(request)).run();
+        },
+        (error: unknown) => guarded.refuse(error),
+      );
     },
   );
 }

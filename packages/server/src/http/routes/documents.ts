@@ -1,7 +1,6 @@
 import type { AckLevel, Write } from "@coppice/replication";
 import { parseGroupId } from "@coppice/storage";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { ServerError } from "../../error.ts";
 import {
   type RouteContext,
   conditionally,
@@ -17,7 +16,7 @@ import {
   readQueryProperties,
   sessionHeadersSchema,
 } from "../groups/consistency.ts";
-import type { DocumentFormat } from "../documents/document-formats.ts";
+import { documentFormat } from "../documents/document-formats.ts";
 import { type ConditionHeaders, checkConditions, conditionHeaders, entityTag, isKnown } from "../groups/etag.ts";
 import { REVALIDATED } from "../server/caching.ts";
 import { unacknowledged } from "../server/problem.ts";
@@ -49,11 +48,7 @@ const APPLIED = {
 };
 
 /** Documents as bytes, for programs that have the library. */
-export function documentRoutes(
-  app: FastifyInstance,
-  context: RouteContext,
-  formats: ReadonlyMap<string, DocumentFormat>,
-): void {
+export function documentRoutes(app: FastifyInstance, context: RouteContext): void {
   app.addContentTypeParser(BINARY, { parseAs: "buffer" }, (_request, body, done) => done(null, body));
   app.get<ReadRequest>(
     "/v1/groups/:id/document",
@@ -78,7 +73,7 @@ export function documentRoutes(
     async ({ params, query, headers, grant }, reply) => {
       const consistency = new Consistency(context, headers, query);
       const status = await consistency.find(params.id, grant);
-      const format = formatOf(formats, status.type);
+      const format = await documentFormat(context.types, status.type);
       return await withReplica(context, status, (replica): FastifyReply => {
         grant.checkValid();
         context.budgets?.work(grant.user);
@@ -92,10 +87,10 @@ export function documentRoutes(
       });
     },
   );
-  updateRoute(app, context, formats);
+  updateRoute(app, context);
 }
 
-function updateRoute(app: FastifyInstance, context: RouteContext, formats: ReadonlyMap<string, DocumentFormat>): void {
+function updateRoute(app: FastifyInstance, context: RouteContext): void {
   app.post<WriteRequest>(
     "/v1/groups/:id/document",
     {
@@ -120,9 +115,7 @@ function updateRoute(app: FastifyInstance, context: RouteContext, formats: Reado
       const id = parseGroupId(request.params.id);
       const consistency = new Consistency(context, request.headers);
       await consistency.reach(id, request.grant);
-      const { digest, write } = await conditionally(context, id, request.headers, () =>
-        apply(context, formats, request),
-      );
+      const { digest, write } = await conditionally(context, id, request.headers, () => apply(context, request));
       consistency.answer(reply, () => write.sessionToken);
       return write.result === undefined ? { digest } : { digest, warning: write.result };
     },
@@ -131,7 +124,6 @@ function updateRoute(app: FastifyInstance, context: RouteContext, formats: Reado
 
 async function apply(
   context: RouteContext,
-  formats: ReadonlyMap<string, DocumentFormat>,
   { grant, params, query, headers, body }: FastifyRequest<WriteRequest>,
 ): Promise<{ readonly digest: string; readonly write: Write<string | void> }> {
   // The right may end during the wait for a turn, and while the group loads.
@@ -144,7 +136,7 @@ async function apply(
   if (isNew) checkConditions(headers, undefined);
   const name = known?.type ?? type ?? context.domains.typeOf(id);
   if (name === undefined) throw unknownGroup(id);
-  const format = formatOf(formats, name);
+  const format = await documentFormat(context.types, name);
   // What is stored under another type than is asked for is refused as it is opened.
   const crdt = context.types.get(type ?? name);
   context.userWrites.checkType(user, id, crdt.name);
@@ -174,10 +166,4 @@ async function apply(
       replica.close();
     }
   });
-}
-
-function formatOf(formats: ReadonlyMap<string, DocumentFormat>, type: string): DocumentFormat {
-  const format = formats.get(type);
-  if (format !== undefined) return format;
-  throw new ServerError("INVALID_REQUEST", `a ${type} is not a document; read its value and use operations`);
 }
