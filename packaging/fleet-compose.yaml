@@ -25,6 +25,8 @@ services:
     # A server exits if it cannot reach PostgreSQL at its start.
     restart: unless-stopped
     read_only: true
+    # The compile cache, which shortens a restart.
+    volumes: [/var/cache/coppice]
     stop_grace_period: 30s
     depends_on:
       postgres: { condition: service_healthy }

@@ -97,3 +97,9 @@ spec:
           resources:
             requests: { cpu: "1", memory: 1Gi }
             limits: { memory: 2Gi }
+          volumeMounts:
+            - { name: cache, mountPath: /var/cache/coppice }
+      volumes:
+        # The compile cache, which shortens the restart of a container.
+        - name: cache
+          emptyDir: {}

@@ -157,10 +157,14 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
+            - { name: cache, mountPath: /var/cache/coppice }
       volumes:
         - name: secrets
           secret: { secretName: coppice }
         - name: tmp
+          emptyDir: {}
+        # The compile cache, which shortens the restart of a container.
+        - name: cache
           emptyDir: {}
   volumeClaimTemplates:
     - metadata: { name: data }

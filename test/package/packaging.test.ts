@@ -55,6 +55,16 @@ test("the image has every optional package of a node, and its data on the volume
   expect(packaged("Dockerfile")).toContain(`VOLUME ${IMAGE_VARIABLES["COPPICE_DATA"]}\n`);
 });
 
+test("the compile cache has a private directory that can be written in the unit and in each container", () => {
+  expect(UNIT_VARIABLES["NODE_COMPILE_CACHE"]).toBe("/var/cache/coppice");
+  expect(packaged("coppice.service")).toContain("\nCacheDirectory=coppice\nCacheDirectoryMode=0700\n");
+  const cache = IMAGE_VARIABLES["NODE_COMPILE_CACHE"];
+  expect(packaged("Dockerfile")).toContain(`-m 0700 /data ${cache}\n`);
+  for (const name of ["kubernetes.yaml", "fleet-kubernetes.yaml"])
+    expect(packaged(name)).toContain(`mountPath: ${cache} }`);
+  expect(packaged("fleet-compose.yaml")).toContain(`volumes: [${cache}]`);
+});
+
 test("the manifest's ports, names, volume and times fit the node's settings", () => {
   const [{ ports, volumeMounts, readinessProbe }] = POD.containers;
   const variables = podVariables("coppice-0", "192.0.2.1");

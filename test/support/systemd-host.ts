@@ -22,7 +22,7 @@ export class SystemdHost {
 
   /** A text with the machine's paths moved into the directory. */
   local(text: string): string {
-    return text.replaceAll(/\/(var\/lib|etc)\/coppice/g, (path) => join(this.root, path));
+    return text.replaceAll(/\/(var\/lib|var\/cache|etc)\/coppice/g, (path) => join(this.root, path));
   }
 
   /** Writes `node.json`, with free loopback ports and `more` settings, and the environment file. */

@@ -10,6 +10,7 @@ import type { GatewayDomain } from "../http/groups/domains.ts";
 import { checkBind } from "../http/server/address.ts";
 import { NoticeLog } from "../notice-log.ts";
 import { VERSION } from "../version.ts";
+import { flushCompileCache } from "./compile-cache.ts";
 import { loadFeeds } from "./feed-module.ts";
 import type { FleetOptions } from "./fleet-settings.ts";
 import type { Log } from "./log.ts";
@@ -87,6 +88,7 @@ async function serve(options: FleetOptions, log: Log, stop: AbortSignal, onReady
     });
     if (tokens.size === 0) log("warn", "token-ignored", "COPPICE_TOKEN was revoked: give every server another one");
     const unfollow = followRenewals(options.http, gateway, log);
+    flushCompileCache();
     const lines = [`ready as a server of the fleet ${id}`, `database   ${fleet.name}`, `http       ${gateway.url}`];
     log("info", "ready", lines.join("\n"), { fleet: id, peerId: node.id, url: gateway.url, pid: process.pid });
     onReady();
