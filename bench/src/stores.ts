@@ -1,6 +1,6 @@
 /**
  * Three daemons as a key-value store, beside etcd and NATS KV, each through its Node.js client. The sections are `rates`, `command`,
- * `pause`, `restart` and `journals`. `--release PROJECT` adds the version of Coppice that is installed in a project.
+ * `pause`, `restart`, `journals` and `start`. `--release PROJECT` adds the version of Coppice that is installed in a project.
  */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -14,6 +14,7 @@ import { installPeers } from "./peers/install.ts";
 import { inDirectory } from "./replication/directory.ts";
 import { Cluster, retry } from "./stores/cluster.ts";
 import { callers, inRounds, printRow, quantile, timed } from "./stores/rounds.ts";
+import { start } from "./stores/start.ts";
 import { type Client, type Coppice, type Place, type System, coppice, etcd, nats } from "./stores/systems.ts";
 
 const KEYS = 100_000;
@@ -187,7 +188,7 @@ const SECTIONS: Readonly<Record<string, (entrants: readonly Entrant[]) => Promis
   pause,
   restart: (entrants) => inRounds(entrants, restart),
 };
-const names = [...Object.keys(SECTIONS), "journals"];
+const names = [...Object.keys(SECTIONS), "journals", "start"];
 if (!positionals.every((name) => names.includes(name))) {
   console.error(`the sections are ${names.join(", ")}`);
   process.exit(2);
@@ -212,5 +213,6 @@ await inDirectory(async (directory) => {
     await cluster.kill();
   }
   if (isChosen("journals")) await journals(builds, directory);
+  if (isChosen("start")) await start(builds, directory);
 });
 process.exit();

@@ -33,6 +33,7 @@ export interface System {
 }
 
 export interface Coppice extends System {
+  readonly bundle: string;
   http(place: Place): Http.HttpClient;
 }
 
@@ -53,6 +54,7 @@ export async function coppice(name: string, bundle: string): Promise<Coppice> {
     execFileSync(process.execPath, [script, "invite", "--data", data], { encoding: "utf8", stdio: "pipe" }).trim();
   return {
     name,
+    bundle,
     http,
     server: (place, [first = place]) => [
       process.execPath,
