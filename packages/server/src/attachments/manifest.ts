@@ -18,7 +18,11 @@ export function sizeInManifest(value: unknown): number | undefined {
   return value.byteLength === HEAD_BYTES + countParts(size) * HASH_BYTES ? size : undefined;
 }
 
+/** In Node.js, Web Crypto copies the bytes and takes them to another thread, which costs more than the hash of a small file. */
+const native = globalThis.process?.getBuiltinModule?.("node:crypto");
+
 async function sha256(bytes: Uint8Array): Promise<Uint8Array> {
+  if (native !== undefined) return native.createHash("sha256").update(bytes).digest();
   return new Uint8Array(await crypto.subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>));
 }
 

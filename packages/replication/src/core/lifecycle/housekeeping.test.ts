@@ -31,7 +31,7 @@ function receiver(clock = { now: 0 }) {
   );
   return (count: number, facts: object = {}): number => {
     for (let index = 0; index < count; index++) {
-      const group = { bytes: 100, engine: { unacknowledged: { isEmpty: true } }, ...facts };
+      const group = { bytes: 100, vector: { total: () => 2 }, engine: { unacknowledged: { isEmpty: true } }, ...facts };
       for (const set of [arrivals, loaded]) set.add(group);
     }
     housekeeping.unloadArrivals();
@@ -53,4 +53,5 @@ it("takes fewer large groups for a flood, but never a handful", () => {
   const loadedAfter = receiver();
   expect([loadedAfter(80, { bytes: 100_000 }), loadedAfter(10, { bytes: 100_000 })]).toEqual([80, 0]);
   expect(receiver()(30, { bytes: 10_000_000 })).toBe(30);
+  expect(receiver()(2000, { bytes: 20_000, vector: { total: () => 1 } })).toBe(2000);
 });

@@ -16,7 +16,7 @@ const MANY_SWEEP_MS = 1000;
 /** So many new groups of peers stay loaded, and more if `idleBytesMax` is above its default. */
 const ARRIVALS_MIN = 4096;
 const IDLE_BYTES_PER_ARRIVAL = 16 * 1024;
-/** A group counts once for each so many of its bytes, but a few large groups are no flood. */
+/** Fewer groups are a flood if they have as many times these bytes. But a few large groups are none. */
 const ARRIVAL_BYTES = 2048;
 const ARRIVAL_WEIGHT_MAX = 128;
 /** A flood of new groups ends when fewer than `MANY_GROUPS` arrive in this time. */
@@ -179,9 +179,12 @@ export class Housekeeping {
   }
 }
 
+/** Whether the groups exceed the room by their number, or by their bytes. */
 function outweighs(groups: ReadonlySet<Group>, room: number): boolean {
   if (groups.size > room || groups.size * ARRIVAL_WEIGHT_MAX <= room) return groups.size > room;
   let weight = 0;
-  for (const { bytes } of groups) weight += Math.min(Math.max(1, bytes / ARRIVAL_BYTES), ARRIVAL_WEIGHT_MAX);
+  // A single write, such as a small file, takes little more memory than its bytes, and is often read next.
+  for (const { bytes, vector } of groups)
+    if (vector.total() > 1) weight += Math.min(bytes / ARRIVAL_BYTES, ARRIVAL_WEIGHT_MAX);
   return weight > room;
 }
