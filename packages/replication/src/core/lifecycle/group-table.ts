@@ -26,7 +26,7 @@ import type { StepQueue, Steps } from "../steps.ts";
 import { type LoadAdmission, storedBytes } from "./load-admission.ts";
 import type { LargeWriteRules } from "./large-writes.ts";
 import { LoadQueue } from "./load-queue.ts";
-import { wholeSnapshot } from "./whole-snapshot.ts";
+import { wholeSnapshot } from "../directory/whole-snapshot.ts";
 import type { GroupRef } from "../wire/messages.ts";
 import { type EngineArguments, type EngineEnvironment, GroupEngine } from "../group/engine.ts";
 import type { UnseenWrites } from "../directory/unseen-writes.ts";

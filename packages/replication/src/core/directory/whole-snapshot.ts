@@ -1,7 +1,7 @@
 // Decides whether a stored snapshot can go to a peer as it is, without loading its group.
 import { type AnyCrdtType, isCustomType } from "@coppice/crdt";
 import type { GroupSnapshot, StoredGroup } from "@coppice/storage";
-import type { Group } from "../directory/group.ts";
+import type { Group } from "./group.ts";
 
 /** A larger state is encoded and hashed in steps, which needs the loaded group. */
 const BODY_BYTES_MAX = 1024 * 1024;
