@@ -53,6 +53,18 @@ test("the groups arrive, and the source decodes none", async () => {
   for (const [index, first] of texts.entries()) expect(await valueOf(copy, index)).toEqual({ first });
 });
 
+test("a group is decoded if something else waits for it during the read", async () => {
+  await using grove = new Grove();
+  const phases: string[] = [];
+  const source: Node = await restartedSource(grove, ["text"], async () => {
+    const { core } = roleOf(source).driver;
+    for (const group of core.groups.values()) core.load(group, ({ phase }) => void phases.push(phase));
+  });
+  const copy = await grove.start("copy", ["source"]);
+  await copy.caughtUp();
+  expect([phases, await valueOf(copy, 0)]).toEqual([["active"], { first: "text" }]);
+});
+
 test.each(seeds(4))("writes and deletions during the read reach the copy, seed %i", { tags: "deep" }, async (seed) => {
   await using grove = new Grove();
   const random = new Random(seed);
