@@ -54,4 +54,5 @@ it("takes fewer large groups for a flood, but never a handful", () => {
   expect([loadedAfter(80, { bytes: 100_000 }), loadedAfter(10, { bytes: 100_000 })]).toEqual([80, 0]);
   expect(receiver()(30, { bytes: 10_000_000 })).toBe(30);
   expect(receiver()(2000, { bytes: 20_000, vector: { total: () => 1 } })).toBe(2000);
+  expect(receiver()(100, { bytes: 100_000, vector: { total: () => 1 } })).toBe(0);
 });

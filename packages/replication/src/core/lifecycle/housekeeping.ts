@@ -19,6 +19,8 @@ const IDLE_BYTES_PER_ARRIVAL = 16 * 1024;
 /** Fewer groups are a flood if they have as many times these bytes. But a few large groups are none. */
 const ARRIVAL_BYTES = 2048;
 const ARRIVAL_WEIGHT_MAX = 128;
+/** A single write of up to this size, such as a small file, is often read next. It counts only by number. */
+const SMALL_WRITE_BYTES = 32 * 1024;
 /** A flood of new groups ends when fewer than `MANY_GROUPS` arrive in this time. */
 const FLOOD_MS = 2000;
 
@@ -183,8 +185,7 @@ export class Housekeeping {
 function outweighs(groups: ReadonlySet<Group>, room: number): boolean {
   if (groups.size > room || groups.size * ARRIVAL_WEIGHT_MAX <= room) return groups.size > room;
   let weight = 0;
-  // A single write, such as a small file, takes little more memory than its bytes, and is often read next.
   for (const { bytes, vector } of groups)
-    if (vector.total() > 1) weight += Math.min(bytes / ARRIVAL_BYTES, ARRIVAL_WEIGHT_MAX);
+    if (bytes > SMALL_WRITE_BYTES || vector.total() > 1) weight += Math.min(bytes / ARRIVAL_BYTES, ARRIVAL_WEIGHT_MAX);
   return weight > room;
 }
