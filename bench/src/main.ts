@@ -32,7 +32,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["yjs-writers", "a remote update where up to 4 000 clients have written, beside Yjs: ten seconds"],
   ["sealed", "encrypted groups beside plain ones: half a minute"],
   ["attachments", "files of clients and paired devices: bytes on the line, memory and disk: an hour"],
-  ["bulk", "files and a first copy beside Hyperblobs, Syncthing and a floor, needs Linux: four minutes"],
+  ["bulk", "files and a first copy beside Hyperblobs, Syncthing and a floor, needs Linux: three minutes"],
   ["feeds", "a write with a change feed beside one without, delay and backlog; starts PostgreSQL: two minutes"],
   ["expiry", "three members serve a million expiring keys while one is replaced: five minutes"],
   ["restarts", "outcomes of writes while daemons restart in turn: a minute"],

@@ -17,6 +17,8 @@ export class Cluster {
   private constructor(system: System, places: readonly Place[]) {
     this.system = system;
     this.places = places;
+    // A run starts more clusters than the default limit of listeners.
+    process.setMaxListeners(process.getMaxListeners() + 1);
     process.once("exit", () => this.#servers.forEach((server) => server.kill("SIGKILL")));
   }
 
