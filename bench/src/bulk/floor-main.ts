@@ -66,7 +66,7 @@ async function* storeFiles(paths: readonly string[]): AsyncGenerator<Stored> {
 }
 
 const end: FileEnd<number> & MapEnd = {
-  /** A store with records sends them to whoever connects. An empty one waits for `put`. */
+  /** A store with records sends them to the end that connects. An empty one waits for `put`. */
   async listen({ directory }) {
     await open(directory);
     // A shared key needs no certificate.
