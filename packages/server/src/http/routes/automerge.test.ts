@@ -193,7 +193,8 @@ test("a token for reading sees everything and changes nothing", async () => {
   const mine = writer.create<Note>({ title: "mine" });
   await stored(served.node, mine);
   const theirs = await reader.find<Note>(mine.url);
-  theirs.change((note) => void (note.title = "not mine"));
+  // A client withholds one change in a hundred, by a false hit in the server's Bloom filter. Nothing is refused then.
+  for (const mark of "1234") theirs.change((note) => void (note.title = `not mine ${mark}`));
   mine.change((note) => void (note.from = "writer"));
   await expect.poll(() => theirs.doc().from).toBe("writer");
   expect(title(mine)).toBe("mine");
