@@ -147,7 +147,10 @@ function judge({ outcome, isConfirmed }: Write, counted: number[], listed: numbe
   }).flatMap(([fault, holds]) => (holds ? fault : []));
 }
 
-it.for(seeds(8))("each write counts once or is listed once, seed %i", (seed) =>
+/** In these, the disk fails while a tab closes, and its last writes cross a reset. */
+const FAILED_CLOSES = [11_056, 11_058, 11_070, 11_105];
+
+it.for([...new Set([...FAILED_CLOSES, ...seeds(8)])])("each write counts once or is listed once, seed %i", (seed) =>
   onSite(async (site) => {
     const course = new Course(site, seed);
     using _ = { [Symbol.dispose]: replaceGlobals(course.globals()) };

@@ -4,6 +4,7 @@ import { type BaseGroupStorage, type GroupCommit, type GroupNote, encodeGroupId 
 import { asProvisional } from "../client/rebase/provisional-engine.ts";
 import { ProvisionalWrites } from "../client/rebase/provisional-writes.ts";
 import type { Group } from "../core/directory/group.ts";
+import { closed } from "../error.ts";
 import { eventsOfAll } from "../core/events/run-parts.ts";
 import { decodeRuns } from "../core/events/run.ts";
 import { keptBody } from "../core/group/kept-state.ts";
@@ -24,6 +25,8 @@ export class TabDriver extends Driver {
   declare holder: HolderStatus;
   /** How often a copy has been replaced. */
   resets = 0;
+  /** Whether a reset has come after the node stopped. */
+  hasMissedReset = false;
   /** The calls of `renewCredential` that the holder's status does not reflect yet. */
   renewals = 0;
   /** By group key. */
@@ -99,6 +102,9 @@ export class TabDriver extends Driver {
     for (const note of notes) this.#ignored?.push(note);
     this.#notes = notes;
     await this.link.call("write", [written.map((copy) => copy.describe()), superseded.map(pack), notes]);
+    // The holder has not taken writes that crossed a reset, and a tab whose close has failed will not send them again.
+    if (this.isStopped && (this.hasMissedReset || written.some(({ postponed }) => postponed.length > 0)))
+      throw closed();
     this.#notes = [];
     for (const copy of written) {
       copy.outbox = [];

@@ -29,7 +29,10 @@ export class TabRole extends LocalRole implements TabCalls {
 
   #apply(news: News): void {
     const { driver } = this;
-    if (driver.isStopped) return;
+    if (driver.isStopped) {
+      driver.hasMissedReset ||= news.updates.some(({ isReset }) => isReset);
+      return;
+    }
     const former = driver.holder;
     driver.apply(news);
     const { peers, login } = driver.holder;
