@@ -12,7 +12,8 @@ const DEBT_MS_MAX = 1000;
 const UNCONTESTED_DEBT_MS = 10;
 /**
  * A request reserves the server until the event loop has been idle for this long. That covers its commit, and the pause
- * before a request that follows from its answer.
+ * before a request that follows from its answer. A period on the wall clock would either end while the request still waits
+ * behind other work, or keep an idle server from working.
  */
 const RESERVED_MS = 25;
 /** The reservations of frequent requests add up to this, so that one slow commit does not end them. */
