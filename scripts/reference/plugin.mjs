@@ -12,6 +12,8 @@ const NEEDS_DOCSTRING =
   ReflectionKind.Accessor;
 const OPTIONS = /(Options|Limits|Policy|^Access)$/;
 
+const byName = (a, b) => (a.name < b.name ? -1 : 1);
+
 /** The TypeDoc plugin's entry point. */
 export function load(app) {
   app.converter.on(Converter.EVENT_RESOLVE_BEGIN, (context) => {
@@ -19,13 +21,15 @@ export function load(app) {
     for (const module of project.getChildrenByKind(ReflectionKind.Module)) {
       module.name = module.name === "index" ? "coppice" : `coppice/${module.name.replace(/\/index$/, "")}`;
     }
-    project.children.sort((a, b) => (a.name < b.name ? -1 : 1));
+    project.children.sort(byName);
     addUnexportedTypes(context);
     categorize(project);
   });
   // A low priority runs after inheritance is resolved, and before the members are grouped.
   app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => removeRepeats(project), -50);
   app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => sortCategories(project), -1000);
+  // Grouping sorts the entry points by their files, which would put `coppice` among the others in the index.
+  app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => project.groups[0].children.sort(byName), -1000);
   app.on("validateProject", (project) => {
     for (const one of Object.values(project.reflections).filter(lacksDocstring)) {
       app.logger.warn(`${one.getFriendlyFullName()} has no docstring`);
