@@ -23,6 +23,8 @@ export function publishedPackages() {
 
 /** The path in `coppice` of an entry point of another package: `@coppice/crdt/yjs` is `coppice/crdt/yjs`. */
 export function doorOf(name, path) {
+  // `coppice` offers all of this one, so it needs no internal entry point, which could never be removed.
+  if (path === "./spaces") return path;
   return `./${name.slice(SCOPE.length)}${path.slice(1)}`;
 }
 

@@ -4,6 +4,7 @@ import { abortable } from "@coppice/storage/basics";
 import { createClient } from "./create-client.ts";
 import { ReplicationError } from "./error.ts";
 import { type BaseNode, openRole } from "./node/base-node.ts";
+import { isErasable } from "./node/node-storage.ts";
 import { saveState } from "./node/save-state.ts";
 import { startOptions } from "./node/start-node.ts";
 import { type OptionNames, type SignalOptions, checkNames, invalid } from "./option-checks.ts";
@@ -65,10 +66,6 @@ async function erase(storage: Erasable, offline: BaseNode | undefined): Promise<
   } finally {
     await (offline ?? storage).close();
   }
-}
-
-function isErasable(storage: unknown): storage is Erasable {
-  return typeof (storage as Partial<Erasable> | undefined)?.eraseOnClose === "function";
 }
 
 async function checkSaved(node: BaseNode): Promise<void> {

@@ -9,6 +9,7 @@ import type { Role, SaveFacts } from "./node/role.ts";
 import { saveFacts } from "./node/unsent-groups.ts";
 import { invalid } from "./option-checks.ts";
 import type { SupersededGroup } from "./replica/superseded.ts";
+import { readSpaceRecords, spaceNodes } from "./spaces/records.ts";
 import type { TabDriver } from "./tabs/tab-driver.ts";
 
 /** What keeps a group from sending or receiving writes. `docs/reference/nodes.md` has the remedy for each. */
@@ -28,8 +29,10 @@ export type WaitingFor =
 
 /** A row of the result of {@link inspect}. */
 export interface InspectedGroup {
-  /** The id, as `formatGroupId` writes it. */
+  /** The id, as `formatGroupId` writes it. It is empty in the one row of a space that is not open. */
   readonly group: string;
+  /** The name of the space that has the group. Absent for the node's own groups. */
+  readonly space?: string;
   /** The user's access level, as the server has last sent it. */
   readonly access: Level | "unknown";
   /** The approximate size, in bytes. */
@@ -54,6 +57,16 @@ const LOGINS = {
 
 const LOCKED: Wait = ["key", "the group was resealed with a key that this device lacks; add the newest key"];
 
+const CLOSED_SPACE: InspectedGroup = {
+  group: "",
+  access: "unknown",
+  bytes: 0,
+  unsent: 0,
+  setAside: 0,
+  waitingFor: "open",
+  reason: "this space is not open here, so its groups are unknown; call openSpaces, in the leader tab",
+};
+
 const SLOW_LEADER_MS = 3000;
 
 /** The protocol has no code for the cause of a wait, so this matches the server's reasons. */
@@ -62,10 +75,20 @@ const OF_KEY = /with its keys$/;
 
 /**
  * Resolves to a row for each group on this device, for debugging: `console.table(await inspect(node))`. It covers closed
- * groups and other tabs, and works offline. Rejects with `CLOSED`, and with `INVALID_OPTIONS` if the leader tab runs a
+ * groups, other tabs and the device's spaces, and works offline. Rejects with `CLOSED`, and with `INVALID_OPTIONS` if the leader tab runs a
  * release without this function.
  */
 export async function inspect(node: BaseNode): Promise<InspectedGroup[]> {
+  const rows = await inspectOwn(node);
+  for (const { id, name: space, isErased } of await readSpaceRecords(openRole(node).driver.storage)) {
+    if (isErased) continue;
+    const open = spaceNodes.get(`${node.id} ${id}`);
+    for (const row of open === undefined ? [CLOSED_SPACE] : await inspectOwn(open)) rows.push({ space, ...row });
+  }
+  return rows;
+}
+
+async function inspectOwn(node: BaseNode): Promise<InspectedGroup[]> {
   const role = openRole(node);
   const { core, options, isClient } = role.driver;
   const [superseded, stored] = await readStore(node, role);

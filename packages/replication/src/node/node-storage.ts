@@ -1,5 +1,6 @@
 import {
   type Damage,
+  type Erasable,
   type GroupStoreOptions,
   type GroupStorage,
   StorageBackend,
@@ -33,6 +34,10 @@ export function groupStorage<Store>(
   }
   const message = 'storage must be a backend, such as memoryStorage() or levelStorage("./data")';
   throw invalid(`${message}; createNode also takes a URI such as "level:./data"`);
+}
+
+export function isErasable(storage: unknown): storage is Erasable {
+  return typeof (storage as Partial<Erasable> | undefined)?.eraseOnClose === "function";
 }
 
 function isText(storage: NodeStorage): storage is StorageTarget | string {

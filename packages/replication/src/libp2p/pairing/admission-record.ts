@@ -100,6 +100,8 @@ export interface AdmissionRecord {
   readonly signingKey?: SigningKey;
   /** Whether the pairings end when the device starts with another peer id. */
   readonly isCopy?: boolean;
+  /** How often the device has called `leave`. */
+  readonly departures?: number | undefined;
 }
 
 export const EMPTY_ADMISSION: AdmissionRecord = { version: 1, invites: [], admitted: [], joined: [] };

@@ -62,6 +62,12 @@ export class AdmissionStore implements Admission {
     return !entry?.isRemoved || entry.at <= (readmits ? (readmits[peer] ?? -1) : createdAt);
   }
 
+  /** Lets a code undo the present removal of a peer, too. */
+  extend(code: Uint8Array, peer: string): void {
+    const [invite, at = -1] = [this.#invites.get(inviteIdOf(code)), this.roll.get(peer)?.at];
+    if (invite) this.#invites.set(invite.id, { ...invite, readmits: { ...invite.readmits, [peer]: at } });
+  }
+
   /** The answer to a joiner that asks when its code was made. It changes nothing. */
   date(peer: string, code: Uint8Array, told: Greeting): Uint8Array | undefined {
     if (!told.asks || !this.isValid(code, peer)) return undefined;

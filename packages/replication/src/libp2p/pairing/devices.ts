@@ -27,6 +27,9 @@ export class Devices implements Attachment {
   readonly handshake: Handshake;
   /** Set by `directMessages`. */
   declare received?: (link: Link, message: Uint8Array) => void;
+  declare onStarted?: () => void;
+  /** How often this device has left. It may have had another owner since, so its spaces end with each time. */
+  departures: number | undefined;
   readonly #refusals: Refusals;
   #isCopy: boolean | undefined;
   readonly #devices: Map<PeerId, PairedDevice>;
@@ -38,11 +41,16 @@ export class Devices implements Attachment {
 
   private constructor(transport: AdmittingTransport, record: AdmissionRecord) {
     this.transport = transport;
+    this.departures = record.departures;
     this.#devices = new Map(record.devices?.map((device) => [device.peer, device]));
     const write = (changed: AdmissionRecord): Promise<void> => {
       const [devices, discarded] = [[...this.#devices.values()], [...roll.discarded]];
       const own = { own: roll.own, passes: roll.passes, signingKey: this.handshake.signingKey, isCopy: this.#isCopy };
-      return writeSecret(transport, SECRET, encodeJson({ ...changed, devices, discarded, ...own }));
+      return writeSecret(
+        transport,
+        SECRET,
+        encodeJson({ ...changed, devices, discarded, ...own, departures: this.departures }),
+      );
     };
     const onExpelled = (peer: PeerId, through: PeerId): void =>
       transport.notice("MEMBERS_CHANGED", `removed ${peer}, which entered through the removed device ${through}`);
@@ -66,10 +74,10 @@ export class Devices implements Attachment {
     let record = EMPTY_ADMISSION;
     if (stored !== undefined)
       record = parseAdmission(new TextDecoder().decode(stored), `the node's secret "${SECRET}"`);
-    const { own, discarded = [], removed = [], isCopy } = record;
+    const { own, discarded = [], removed = [], isCopy, departures } = record;
     const isSame = own?.peer === transport.self;
     if (isCopy === true && !isSame) {
-      record = { ...EMPTY_ADMISSION, discarded: [...discarded, ...removed.map(({ peer }) => peer)] };
+      record = { ...EMPTY_ADMISSION, departures, discarded: [...discarded, ...removed.map(({ peer }) => peer)] };
     }
     const devices = new Devices(transport, record);
     const { roll } = devices.store;
@@ -152,6 +160,7 @@ export class Devices implements Attachment {
     stopListening?.();
     this.signal.throwIfAborted();
     this.store.reset();
+    this.departures = (this.departures ?? 0) + 1;
     this.handshake.useKey(key);
     roll.decided();
     await this.store.save();
@@ -203,6 +212,7 @@ export class Devices implements Attachment {
     this.#contactTimer = setInterval(() => this.#storeContacts(this.transport.links()), CONTACT_MS);
     this.#contactTimer.unref?.();
     for (const { peer, addresses } of this.list()) this.transport.keep(peer, addresses);
+    this.onStarted?.();
   }
 
   linkUp(link: Link): void {
@@ -241,7 +251,7 @@ export class Devices implements Attachment {
   }
 
   /** Adds the addresses that a paired device knows, so that devices that have never been online together can dial each other. */
-  heard(link: Link, peers: readonly PeerAddresses[]): void {
+  heard(link: Pick<Link, "peer">, peers: readonly PeerAddresses[]): void {
     if (!this.admits(link.peer)) return;
     const linked = new Set(this.transport.links().map(({ peer }) => peer));
     const news: PeerAddresses[] = [];

@@ -81,7 +81,7 @@ export function parseInvite(text: string): Invite {
 function fieldsOf(text: string): Record<string, unknown> {
   if (typeof text !== "string" || text.length > TEXT_LENGTH_MAX) throw invalidInvite();
   const oneWord = ENCODED.exec(text)?.[1];
-  const joined = ENCODED.exec(text.replaceAll(DASHES, "-").replaceAll(NOT_OF_AN_INVITE, ""))?.[1];
+  const joined = ENCODED.exec(unwrapped(text))?.[1];
   let cause: unknown;
   for (const encoded of [oneWord, joined]) {
     if (encoded === undefined) continue;
@@ -92,6 +92,11 @@ function fieldsOf(text: string): Record<string, unknown> {
     }
   }
   throw invalidInvite(cause);
+}
+
+/** A text without the characters that no code has. */
+export function unwrapped(text: string): string {
+  return text.replaceAll(DASHES, "-").replaceAll(NOT_OF_AN_INVITE, "");
 }
 
 /** The object that a text begins with: words of the message may follow. */

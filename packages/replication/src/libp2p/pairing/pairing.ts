@@ -108,7 +108,9 @@ const INVITE_OPTIONS: OptionNames<InviteOptions> = { label: true, expiresInSecon
 const JOIN_OPTIONS: OptionNames<JoinOptions> = { label: true, signal: true };
 
 export class DevicePairing implements NamedPairing {
-  readonly advice = "to pair the two devices, call `invite` on one and `join` on the other";
+  readonly advice: string = "to pair the two devices, call `invite` on one and `join` on the other";
+  /** Called each time that a node has started with this pairing. */
+  declare onStarted?: () => void;
   #devices: Devices | undefined;
   #isOpening = false;
   #leaving: Promise<boolean> | undefined;
@@ -124,6 +126,7 @@ export class DevicePairing implements NamedPairing {
     }
     this.#isOpening = true;
     this.#devices = await Devices.open(transport).finally(() => (this.#isOpening = false));
+    this.#devices.onStarted = () => this.onStarted?.();
     return this.#devices;
   }
 

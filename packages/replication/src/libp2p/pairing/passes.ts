@@ -13,8 +13,10 @@ function lockOf(pass: string): string {
 }
 
 /** Adds a pass to a list, which is separated by spaces. */
-export function addPass(former: string | undefined): { readonly passes: string; readonly lock: string } {
-  const pass = bytesToHex(randomBytes(16));
+export function addPass(
+  former: string | undefined,
+  pass: string = bytesToHex(randomBytes(16)),
+): { readonly passes: string; readonly lock: string } {
   return { passes: [pass, ...(former?.split(" ", PASSES_MAX - 1) ?? [])].join(" "), lock: lockOf(pass) };
 }
 

@@ -1,0 +1,111 @@
+// The pairing of a space. Nobody has all its devices at hand, so it settles what a person's own pairing leaves to its user: a listed
+// device that comes with a code, a stranger that has entered through a removed device, and a device that is gone right after a join.
+import { decodeJson, encodeJson } from "../bytes.ts";
+import type { AdmittingTransport, Attachment, PeerAddresses } from "../libp2p/admission-types.ts";
+import type { PairedDevice } from "../libp2p/pairing/admission-record.ts";
+import type { Entry } from "../libp2p/pairing/entry.ts";
+import { type Greeting, decodeGreeting, ownEntryIn } from "../libp2p/pairing/greeting.ts";
+import { DevicePairing, type JoinOptions } from "../libp2p/pairing/pairing.ts";
+import type { AdmissionRoll } from "../libp2p/pairing/roll.ts";
+import { addressesForOthers } from "../libp2p/reach.ts";
+import type { PeerId } from "../transport.ts";
+import { End, parseLabel, relabel } from "./label.ts";
+import { PEOPLE_MAX, excludedOf } from "./people.ts";
+
+/** Nothing proves a stranger's claim, so this bounds what strangers can add to the roll. */
+const EXCLUDED_DEVICES_MAX = 4 * PEOPLE_MAX;
+/** These keep an answer below 256 KiB. */
+const ADDRESSED_MAX = 20;
+const ADDRESSES_MAX = 4;
+
+export class SpacePairing extends DevicePairing {
+  override readonly advice: string = "to let its owner into the space, call the space's `invite`";
+  /** The last answer to an invite. */
+  #lastAnswer: Uint8Array | undefined;
+
+  override async answer(peer: PeerId, invite: Uint8Array, greeting: Uint8Array): Promise<Uint8Array | undefined> {
+    const [{ store }, told] = [DevicePairing.devicesOf(this), decodeGreeting(greeting)];
+    const [{ roll }, own] = [store, ownEntryIn(told, peer)];
+    const known = roll.get(peer);
+    if (
+      known?.isRemoved === false &&
+      store.isValid(invite, peer) &&
+      (isAnother(known, own) || roll.isFormerCopy(peer, told.passes))
+    ) {
+      dismiss(roll, [known]);
+      store.extend(invite, peer);
+    }
+    const answer = await super.answer(peer, invite, greeting);
+    if (invite.length > 0 && answer !== undefined) this.#takeAddresses(peer, greeting);
+    if (invite.length > 0) return answer && this.#withAddresses(answer, this.admits(peer) ? this.list() : []);
+    if (answer !== undefined) return answer;
+    if (own !== undefined && isExcluded(roll, own, told)) dismiss(roll, [own], End.none);
+    // Also if it claims to have returned. Its vouchers do not prove that, so it would be refused without ever learning why.
+    return roll.get(peer)?.isRemoved === true ? encodeJson({ roll: [], isRemoved: true }) : undefined;
+  }
+
+  override attach(transport: AdmittingTransport): Promise<Attachment> {
+    const greet: AdmittingTransport["greet"] = async (invitation, greeting, signal) => {
+      if (invitation.invite.length === 0) return await transport.greet?.(invitation, greeting, signal);
+      return (this.#lastAnswer = await transport.greet?.(invitation, this.#withAddresses(greeting, []), signal));
+    };
+    return super.attach({ ...transport, greet });
+  }
+
+  override async join(code: string, options?: JoinOptions): Promise<PairedDevice> {
+    const host = await super.join(code, options);
+    if (this.#lastAnswer !== undefined) this.#takeAddresses(host.peer, this.#lastAnswer);
+    return host;
+  }
+
+  /** A link would bring the addresses too, but either side may be gone before there is one. */
+  #withAddresses(greeting: Uint8Array, others: readonly PairedDevice[]): Uint8Array {
+    const { transport } = DevicePairing.devicesOf(this);
+    const recent = others.toSorted((one, other) => (other.lastContactAt ?? 0) - (one.lastContactAt ?? 0));
+    const peers = [{ peer: transport.self, addresses: transport.addresses() }, ...recent]
+      .slice(0, ADDRESSED_MAX)
+      .map(({ peer, addresses }) => ({ peer, addresses: addressesForOthers(addresses).slice(0, ADDRESSES_MAX) }));
+    return encodeJson({ ...(decodeJson(greeting) as Greeting), peers });
+  }
+
+  #takeAddresses(sender: PeerId, greeting: Uint8Array): void {
+    const { peers = [] } = decodeJson(greeting) as { readonly peers?: readonly PeerAddresses[] };
+    const members = peers.filter(({ peer }) => this.admits(peer));
+    DevicePairing.devicesOf(this).heard({ peer: sender }, members);
+  }
+}
+
+/**
+ * Removes single devices at once, and stores that afterwards. A device that then enters again discards its roll, and draws a secret
+ * that the copies of its storage lack.
+ */
+export function dismiss(roll: AdmissionRoll, entries: readonly Entry[], end: string = End.device): void {
+  for (const { peer, label } of entries) roll.decide(peer, true, relabel(label, { end }), true);
+  if (entries.length > 0) roll.changed();
+}
+
+/** Whether a device with a known peer id has started over, or was restored from a backup. */
+function isAnother(known: Entry, own: Entry | undefined): boolean {
+  return known.key !== own?.key || parseLabel(known.label).life !== parseLabel(own?.label).life;
+}
+
+/** Whether a stranger has entered through a device that is no member any more. */
+function isExcluded(roll: AdmissionRoll, stranger: Entry, told: Greeting): boolean {
+  if (stranger.label === "" || !roll.own?.label || roll.get(stranger.peer) !== undefined) return false;
+  const hasRoom = excludedOf(roll.entries(), "").flatMap(({ devices }) => devices).length < EXCLUDED_DEVICES_MAX;
+  return hasRoom && told.roll.some((entry) => hasEnded(roll, entry) && hasGuests(roll, entry));
+}
+
+/** Whether the vouchers of an entry no longer count. A device that has returned has another key. */
+function hasEnded(roll: AdmissionRoll, { peer, key }: Entry): boolean {
+  const known = peer === roll.self ? roll.own : roll.get(peer);
+  return known !== undefined && (known.isRemoved || (known.key ?? key) !== key);
+}
+
+/** Whether an entry vouches for a device that is no member here. */
+function hasGuests(roll: AdmissionRoll, { vouchers = [] }: Entry): boolean {
+  return vouchers.some((voucher) => {
+    const [guest = ""] = voucher.split(" ");
+    return guest !== roll.self && !roll.admits(guest);
+  });
+}
