@@ -27,6 +27,7 @@ const USAGE = `node test/dist/simulation/main.js [options]
   --membership  whole nodes that join, drain, leave and are removed; takes --seeds, --from and --trace
   --feeds       the same, with change feeds and keys that expire
   --attachments clients or devices that store, keep, evict and delete files; takes --seeds, --from and --trace
+  --spaces      three people whose devices share spaces; takes --seeds, --from and --trace
   --exhaustive L   instead of seeds: every sequence of L actions, with a crash at every step of the disk`;
 
 const PROGRESS_MS = 10_000;
@@ -64,6 +65,7 @@ async function main(): Promise<void> {
       membership: { type: "boolean", default: false },
       feeds: { type: "boolean", default: false },
       attachments: { type: "boolean", default: false },
+      spaces: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
   });
@@ -79,7 +81,9 @@ async function main(): Promise<void> {
     if (!(await runSealedSeeds(from, values.trace ? 1 : Number(values.seeds), values.trace))) process.exitCode = 1;
     return;
   }
-  const kind = (["fleet", "membership", "feeds", "devices", "attachments"] as const).find((name) => values[name]);
+  const kind = (["fleet", "membership", "feeds", "devices", "attachments", "spaces"] as const).find(
+    (name) => values[name],
+  );
   if (values.access || kind !== undefined) {
     const run = kind === undefined ? runAccessSeeds : runWholeNodes.bind(undefined, kind);
     if (!(await run(from, values.trace ? 1 : Number(values.seeds), values.trace, values.checks))) process.exitCode = 1;

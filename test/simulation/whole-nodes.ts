@@ -1,10 +1,11 @@
-// `npm run sim -- --fleet`, `--membership`, `--feeds`, `--devices` and `--attachments`: many worlds of whole nodes, or one line by line.
+// `npm run sim -- --fleet`, `--membership`, `--feeds`, `--devices`, `--attachments` and `--spaces`: many worlds of whole nodes, or one line by line.
 import { spawnSync } from "node:child_process";
 import { runAttachmentWorld } from "./attachments/run.ts";
 import { runFleetWorld } from "./fleet/world.ts";
 import { runDeviceWorld } from "./membership/devices.ts";
 import { runFeedWorld } from "./membership/feeds.ts";
 import { runMembershipWorld } from "./membership/world.ts";
+import { runSpaceWorld } from "./spaces/run.ts";
 
 const WORLDS = {
   fleet: runFleetWorld,
@@ -12,6 +13,7 @@ const WORLDS = {
   feeds: runFeedWorld,
   devices: runDeviceWorld,
   attachments: runAttachmentWorld,
+  spaces: runSpaceWorld,
 };
 
 /** A killed node is never closed, so its process keeps it in memory. */
@@ -30,7 +32,7 @@ function runInProcesses(kind: string, from: number, count: number): boolean {
 
 /** Prints what the seeds came to; returns whether all oracles held. */
 export async function runWholeNodes(
-  kind: "fleet" | "membership" | "feeds" | "devices" | "attachments",
+  kind: "fleet" | "membership" | "feeds" | "devices" | "attachments" | "spaces",
   from: number,
   count: number,
   isTraced: boolean,

@@ -10,7 +10,9 @@ const START_MS = Date.UTC(2026, 0, 1);
 class Timer {
   cancel = (): void => {};
   ref(): void {}
-  unref(): void {}
+  unref(): this {
+    return this;
+  }
 }
 
 export function sleep(delayMs: number): Promise<void> {

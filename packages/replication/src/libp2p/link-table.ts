@@ -98,6 +98,10 @@ export class LinkTable {
     return this.#up.get(peer)?.link;
   }
 
+  connectionTo(peer: PeerId): Connection | undefined {
+    return this.#up.get(peer)?.connection;
+  }
+
   /** The session that carries this very link, if it stands. */
   sessionOf(link: Link): Session | undefined {
     const session = this.#up.get(link.peer);

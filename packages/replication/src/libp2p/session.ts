@@ -34,6 +34,7 @@ export class Session {
   declare readonly isRelayed: boolean;
   /** Whether the stream's protocol has MEMBERS frames. */
   declare readonly carriesMembers: boolean;
+  declare readonly connection: Connection;
   declare readonly channel: Channel;
   state: SessionState = "greeting";
   hello: Hello | undefined;
@@ -50,6 +51,7 @@ export class Session {
     this.isRelayed = isRelayed(this.remoteAddress);
     this.carriesMembers = stream.protocol === PROTOCOL_WITH_MEMBERS;
     this.outcome = outcome;
+    this.connection = connection;
     this.channel = new Channel(stream, connection, {
       data: (body) => events.data(this, body),
       delivered: () => events.delivered(),

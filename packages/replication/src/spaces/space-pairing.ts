@@ -24,23 +24,34 @@ export class SpacePairing extends DevicePairing {
   #lastAnswer: Uint8Array | undefined;
 
   override async answer(peer: PeerId, invite: Uint8Array, greeting: Uint8Array): Promise<Uint8Array | undefined> {
+    if (invite.length === 0) return (await super.answer(peer, invite, greeting)) ?? this.#refuse(peer, greeting);
+    const answer = await super.answer(peer, invite, this.#receive(peer, invite, greeting));
+    if (answer === undefined) return undefined;
+    this.#takeAddresses(peer, greeting);
+    return this.#withAddresses(answer, this.admits(peer) ? this.list() : []);
+  }
+
+  /** Removes a device with a valid code if it must start over, and returns the greeting that the handshake is to see. */
+  #receive(peer: PeerId, invite: Uint8Array, greeting: Uint8Array): Uint8Array {
     const [{ store }, told] = [DevicePairing.devicesOf(this), decodeGreeting(greeting)];
     const [{ roll }, own] = [store, ownEntryIn(told, peer)];
+    if (own === undefined || !store.isValid(invite, peer)) return greeting;
     const known = roll.get(peer);
-    if (
-      known?.isRemoved === false &&
-      store.isValid(invite, peer) &&
-      (isAnother(known, own) || roll.isFormerCopy(peer, told.passes))
-    ) {
-      dismiss(roll, [known]);
+    // Otherwise the host might be the one to start over, which would undo its removals of other people.
+    const withoutRemoval = told.roll.filter((entry) => entry.peer !== roll.self || !entry.isRemoved);
+    const isUnknownCopy = known !== undefined && (isAnother(known, own) || roll.isFormerCopy(peer, told.passes));
+    if (known?.isRemoved !== true && (isUnknownCopy || withoutRemoval.length < told.roll.length)) {
+      dismiss(roll, [known ?? own]);
       store.extend(invite, peer);
     }
-    const answer = await super.answer(peer, invite, greeting);
-    if (invite.length > 0 && answer !== undefined) this.#takeAddresses(peer, greeting);
-    if (invite.length > 0) return answer && this.#withAddresses(answer, this.admits(peer) ? this.list() : []);
-    if (answer !== undefined) return answer;
+    return encodeJson({ ...told, roll: withoutRemoval });
+  }
+
+  /** Answers a device whose vouchers have not admitted it. Without an entry and an answer, neither side would learn the reason. */
+  #refuse(peer: PeerId, greeting: Uint8Array): Uint8Array | undefined {
+    const [{ roll }, told] = [DevicePairing.devicesOf(this).store, decodeGreeting(greeting)];
+    const own = ownEntryIn(told, peer);
     if (own !== undefined && isExcluded(roll, own, told)) dismiss(roll, [own], End.none);
-    // Also if it claims to have returned. Its vouchers do not prove that, so it would be refused without ever learning why.
     return roll.get(peer)?.isRemoved === true ? encodeJson({ roll: [], isRemoved: true }) : undefined;
   }
 
@@ -85,8 +96,8 @@ export function dismiss(roll: AdmissionRoll, entries: readonly Entry[], end: str
 }
 
 /** Whether a device with a known peer id has started over, or was restored from a backup. */
-function isAnother(known: Entry, own: Entry | undefined): boolean {
-  return known.key !== own?.key || parseLabel(known.label).life !== parseLabel(own?.label).life;
+function isAnother(known: Entry, own: Entry): boolean {
+  return known.key !== own.key || parseLabel(known.label).life !== parseLabel(own.label).life;
 }
 
 /** Whether a stranger has entered through a device that is no member any more. */

@@ -1,0 +1,155 @@
+// What happens to devices: they are added, lost, found, restored, given away, stopped and cut off.
+import { sleep } from "../fleet/virtual-time.ts";
+import { type Action, attempt } from "./actions.ts";
+import { Device } from "./device.ts";
+import { PEOPLE, type World } from "./world.ts";
+
+const DEVICES_MAX = 9;
+
+function siblingOf(world: World, device: Device, owner: string = device.owner): Device | undefined {
+  const others = world.devicesOf(owner).filter((one) => one !== device && one.program !== undefined && !one.isBusy);
+  return others.length === 0 ? undefined : world.random.pick(others);
+}
+
+/** Runs a course that other actions must not interrupt with a restart or another owner. */
+async function holding(devices: readonly Device[], course: () => Promise<unknown>): Promise<void> {
+  for (const device of devices) device.isBusy = true;
+  await course();
+  for (const device of devices) device.isBusy = false;
+}
+
+/** The owner has both devices at hand, and tries until it works. */
+export async function pair(world: World, host: Device, guest: Device): Promise<void> {
+  for (let tries = 0; tries < 5; tries++) {
+    for (const device of [host, guest]) world.network.sides.delete(device.machine);
+    host.isFull = guest.isFull = false;
+    const code = await attempt(
+      world,
+      host.program?.devices.invite({ label: world.privacy.secret(new Set([host.owner])) }),
+    );
+    if (code !== undefined && (await attempt(world, guest.program?.devices.join(code))) !== undefined)
+      return world.count("pair", `${guest.name} with ${host.name}`);
+    await sleep(3000);
+  }
+  world.violate("errors", `${guest.name} cannot pair with ${host.name}`);
+}
+
+export async function add(world: World, host: Device): Promise<void> {
+  if (world.devices.length >= DEVICES_MAX || world.devicesOf(host.owner).length >= 3) return;
+  const device = new Device(world, host.owner);
+  await holding([host, device], () => device.start().then(() => pair(world, host, device)));
+}
+
+/** Returns the device on which the owner has removed it. */
+async function lose(world: World, device: Device): Promise<Device | undefined> {
+  const remover = siblingOf(world, device);
+  if (remover?.program?.devices.list().some(({ peer }) => peer === device.peer) !== true) return undefined;
+  device.isLost = true;
+  world.forgetWrites(device);
+  world.count("lose", device.name);
+  await holding([remover], async () => {
+    await sleep(world.random.pick([1, 1, 3000]));
+    remover.isFull = false;
+    await attempt(world, remover.program?.devices.remove(device.peer));
+    world.count("unpair", `${device.name} on ${remover.name}`);
+  });
+  return remover;
+}
+
+async function loseAndFind(world: World, device: Device): Promise<void> {
+  const remover = await lose(world, device);
+  await sleep(world.random.pick([100, 5000, 20_000]));
+  if (remover?.program === undefined || remover.isLost || remover.isBusy || remover.owner !== device.owner) return;
+  if (device.program === undefined || device.isBusy) return;
+  world.removals.lift(device);
+  device.isLost = false;
+  world.count("find", device.name);
+  await holding([remover, device], () => pair(world, remover, device));
+}
+
+/** The replacement has the lost device's peer id, or renews it. */
+async function restore(world: World, device: Device): Promise<void> {
+  const [disks, { owner, peer }] = [device.copyOfDisks(), device];
+  await sleep(world.random.pick([1, 5000, 20_000]));
+  if (device.isLost || device.isBusy || device.owner !== owner || world.devices.length >= DEVICES_MAX) return;
+  const remover = await lose(world, device);
+  if (remover === undefined) return;
+  const copy = Object.assign(new Device(world, owner), { disks, peer });
+  const renews = world.random.chance(0.5);
+  world.count(renews ? "restore with a new id" : "restore", `${device.name} as ${copy.name}`);
+  // The two cannot be told apart by a member that has not heard of the removal.
+  world.removals.lift(device);
+  await holding([remover, copy], async () => {
+    if (renews) {
+      world.network.sides.set(copy.machine, -1);
+      await (await copy.start()).devices.renewIdentity();
+      await copy.close();
+    }
+    await copy.start();
+    await pair(world, remover, copy);
+  });
+}
+
+async function giveAway(world: World, device: Device): Promise<void> {
+  const to = world.random.pick(PEOPLE.filter((person) => person !== device.owner));
+  const [keeper, taker] = [siblingOf(world, device), siblingOf(world, device, to)];
+  if (keeper === undefined || taker === undefined) return;
+  await holding([device, keeper, taker], async () => {
+    device.isFull = keeper.isFull = false;
+    world.count("give away", `${device.name} to ${to}`);
+    const isConfirmed = await attempt(world, device.program?.devices.leave());
+    if (isConfirmed !== true) await attempt(world, keeper.program?.devices.remove(device.peer));
+    if (world.random.chance(0.3)) await (device.kill(false), device.start());
+    // What was under way has arrived before the device changes hands.
+    await sleep(2000);
+    world.privacy.given(device.owner, to);
+    for (const space of world.spaces) {
+      // Its copy has writes that the new owner may not get from others.
+      if (device.space(space.id) !== undefined) world.removals.lift(to, space);
+      world.membership(space, device.owner).mayHaveEnded = true;
+    }
+    world.forgetWrites(device);
+    device.owner = to;
+    await pair(world, taker, device);
+  });
+}
+
+async function restart(world: World, device: Device): Promise<void> {
+  const how = world.random.pick(["close", "kill", "power cut"]);
+  world.count(how, device.name);
+  await holding([device], async () => {
+    if (how === "close") await device.close();
+    else device.kill(how === "power cut");
+    if (device.isFull) world.removals.liftAll();
+    await sleep(world.random.pick([1, 3000, 30_000]));
+    device.isFull = false;
+    await device.start();
+  });
+}
+
+async function cutOff(world: World, device: Device): Promise<void> {
+  const side = 1 + world.random.int(1000);
+  const apart = world.devices.filter((one) => one === device || world.random.chance(0.25));
+  for (const { machine } of apart) world.network.sides.set(machine, side);
+  world.count("partition", apart.map(({ name }) => name).join(", "));
+  await sleep(world.random.pick([2000, 15_000, 40_000]));
+  for (const { machine } of apart) if (world.network.sides.get(machine) === side) world.network.sides.delete(machine);
+}
+
+async function fillDisk(world: World, device: Device): Promise<void> {
+  device.isFull = true;
+  world.count("full disk", device.name);
+  await sleep(world.random.pick([2000, 15_000]));
+  device.isFull = false;
+}
+
+export const FATES: readonly (readonly [number, Action])[] = [
+  [3, add],
+  [2, lose],
+  [1, loseAndFind],
+  [1, restore],
+  [1, giveAway],
+  [4, restart],
+  [4, cutOff],
+  [1, fillDisk],
+];

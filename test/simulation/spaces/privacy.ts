@@ -1,0 +1,48 @@
+// Invariant 1: reads all bytes that devices send, and looks for what their receiver's owner must not know.
+import type { Device } from "./device.ts";
+import type { World } from "./world.ts";
+
+/** Secrets, and the ids of spaces. */
+const MARKS = /secret-\d+-|\b[\da-f]{32}\b/g;
+
+export class Privacy {
+  /** For each text, the people who may receive it. */
+  readonly #readers = new Map<string, Set<string>>();
+  readonly #gifts = new Set<string>();
+  readonly #world: World;
+  #count = 0;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** Returns a new text. The set may grow later. */
+  secret(readers: Set<string>): string {
+    const text = `secret-${++this.#count}-`;
+    this.guard(text, readers);
+    return text;
+  }
+
+  guard(text: string, readers: Set<string>): void {
+    this.#readers.set(text, readers);
+  }
+
+  /** A device that is given away takes along what is on its disks, and its former owner's devices still dial it. */
+  given(from: string, to: string): void {
+    for (const text of this.#readers.keys()) if (this.#mayRead(from, text) === true) this.#gifts.add(to + text);
+  }
+
+  #mayRead(person: string, text: string): boolean | undefined {
+    return this.#gifts.has(person + text) || this.#readers.get(text)?.has(person);
+  }
+
+  sent(from: Device, machine: number, bytes: Uint8Array): void {
+    const to = this.#world.devices[machine - 1] as Device;
+    for (const [text] of Buffer.from(bytes.buffer).toString("latin1").matchAll(MARKS)) {
+      const mayRead = this.#mayRead(to.owner, text);
+      if (mayRead === false) this.#world.violate("privacy", `${from.name} has sent ${text} to ${to.name}`);
+      // Shows that this check can see what it looks for.
+      else if (mayRead === true && text.startsWith("secret")) this.#world.counts.set("worlds with a visible secret", 1);
+    }
+  }
+}
