@@ -32,7 +32,7 @@ export { SinkFailure } from "./feeds/sink-failure.ts";
 export { forgetFeed } from "#fleet";
 export { type Files, filesOf } from "./tabs/tab-files.ts";
 export { type UploadState, UploadWatch, pollSaveState } from "./node/files/upload-watch.ts";
-export { readSpaceRecords } from "./spaces/records.ts";
+export { type SpaceRecord, readSpaceRecords } from "./spaces/records.ts";
 export { checkFunction } from "./error.ts";
 export { resealGroups } from "./keys/reseal.ts";
 export { KeyStore } from "./keys/key-store.ts";

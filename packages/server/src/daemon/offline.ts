@@ -21,7 +21,7 @@ import {
 } from "@coppice/storage";
 import { openStorage } from "@coppice/storage/registry";
 import { digestOf } from "@coppice/replication";
-import { isStoredCopying, contentRules } from "@coppice/replication/internal";
+import { type SpaceRecord, isStoredCopying, contentRules, readSpaceRecords } from "@coppice/replication/internal";
 import { resolve } from "node:path";
 import { damageText } from "../damage-text.ts";
 import { ServerError } from "../error.ts";
@@ -312,6 +312,15 @@ async function useOne<R>(
   } finally {
     await backend.close();
   }
+}
+
+/** The spaces of a device that keep anything. It opens only the backend, because a store could change records. */
+export async function storedSpaces(data: string, uri: string | undefined): Promise<SpaceRecord[]> {
+  const [own] = await backendsOf(data, await existingLayout(data, uri));
+  if (own === undefined) return [];
+  await using backend = own;
+  await open(data, backend);
+  return (await readSpaceRecords(backend)).filter(({ isErased, storage }) => !isErased && storage !== "memory:");
 }
 
 /** Whether a member was stopped before its first copy was complete. */

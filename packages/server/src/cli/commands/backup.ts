@@ -7,6 +7,7 @@ import { type CliContext, groupPrefix, withConnection } from "../context.ts";
 import { type ExportOptions, exportTo, readableSize } from "../export-file.ts";
 import { interruptible } from "../interrupt.ts";
 import { counted, tally } from "../../amounts.ts";
+import { namingSpaces } from "../omitted-spaces.ts";
 import { type Streams, table } from "../output.ts";
 import { type Progress, withProgress } from "../progress.ts";
 import {
@@ -66,7 +67,7 @@ function backupCommand(program: Command, { streams }: CliContext): void {
     .argument("<file>", "the file to write, or - for standard output")
     .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupPrefix)
     .addHelpText("after", "\nExample:\n  $ coppice backup monday.coppice --data ./a");
-  withStorage(withConnection(command)).action(async (file: string, options: ExportOptions) => {
+  namingSpaces(withStorage(withConnection(command))).action(async (file: string, options: ExportOptions) => {
     await exportTo(file, options, { streams, history: true });
   });
 }
@@ -97,7 +98,7 @@ function restoreCommand(program: Command, { streams }: CliContext): void {
         "  $ coppice restore monday.coppice --at -1h --dry-run --data ./b\n" +
         "  $ coppice restore monday.coppice --at 2026-01-31T12:00:00Z --prefix orders/ --data ./b --overwrite",
     );
-  withStorage(offline(command)).action(async (file: string, options: RestoreOptions) => {
+  namingSpaces(withStorage(offline(command))).action(async (file: string, options: RestoreOptions) => {
     const size = isInBucket(file) ? 0 : await readableSize(file);
     await withProgress(streams, options, [options.dryRun ? "reading" : "restoring", "bytes"], (progress) =>
       interruptible(async (signal) => {

@@ -7,6 +7,7 @@ import { type ExportOptions, exportTo, readableSize } from "../export-file.ts";
 import { CliError, EXIT } from "../failure.ts";
 import { interruptible } from "../interrupt.ts";
 import { counted, figure, formatBytes, tally } from "../../amounts.ts";
+import { namingSpaces } from "../omitted-spaces.ts";
 import type { Streams } from "../output.ts";
 import { type Progress, withProgress } from "../progress.ts";
 import { STANDARD } from "../written-file.ts";
@@ -55,7 +56,7 @@ function checkCommand(program: Command, { streams }: CliContext): void {
         "if it finds damage, or a restore that has not finished.",
     )
     .addHelpText("after", "\nExample:\n  $ coppice check --data ./a");
-  withFleet(withStorage(offline(command))).action(async (options: CheckOptions) => {
+  namingSpaces(withFleet(withStorage(offline(command)))).action(async (options: CheckOptions) => {
     const { data, storage, fleet, json } = options;
     const report = await withProgress(streams, options, ["checking", "groups"], (progress) =>
       interruptible(async (signal) => {
@@ -92,7 +93,7 @@ function repairCommand(program: Command, { streams }: CliContext): void {
         "lost; a second run exits with status 0.",
     )
     .addHelpText("after", "\nExample:\n  $ coppice repair --data ./a");
-  withStorage(offline(command)).action(async (options: OfflineOptions) => {
+  namingSpaces(withStorage(offline(command))).action(async (options: OfflineOptions) => {
     const { data, storage, json } = options;
     const { repairDirectory } = await import("../../daemon/offline.ts");
     const { before, after, degraded, lost, engines } = await withProgress(
@@ -139,7 +140,7 @@ function exportCommand(program: Command, { streams }: CliContext): void {
     .argument("<file>", "the file to write, or - for standard output")
     .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupPrefix)
     .addHelpText("after", "\nExample:\n  $ coppice export words.coppice --prefix words/ --data ./a");
-  withFleet(withStorage(withConnection(command))).action(async (file: string, options: ExportOptions) => {
+  namingSpaces(withFleet(withStorage(withConnection(command)))).action(async (file: string, options: ExportOptions) => {
     await exportTo(file, options, { streams });
   });
 }
