@@ -1,14 +1,37 @@
 // Hands keys to the other devices whenever two are linked, on their own connection. Nothing of it reaches the keeper.
 import { createHmac } from "node:crypto";
 import type { Node } from "coppice";
-import { type Pairing, directMessages } from "coppice/libp2p";
+import { type DirectMessages, type Pairing, directMessages } from "coppice/libp2p";
 import type { KeyRing } from "coppice/sealed";
-import type { Removals } from "./removals.ts";
 
 export const KEEPER = "keeper";
 
+/** The devices that share a key: those of one person, or those of a space. */
+export interface Circle {
+  recipients(): string[];
+  messages(receive: (peer: string, bytes: Uint8Array) => void): DirectMessages;
+  onChange?(listener: () => void): void;
+}
+
+/** Keeps the newest key from removed devices. */
+export interface Rotation {
+  /** Tells another device which removals the newest key follows. */
+  readonly handled: readonly string[];
+  /** Whether a key with that `handled` follows all removals that this device knows. */
+  areAllIn(handled: readonly string[]): boolean;
+  rotateIfDue(): Promise<void>;
+}
+
+export function circleOf(devices: Pairing): Circle {
+  return {
+    recipients: () => devices.list().flatMap(({ peer, label }) => (label === KEEPER ? [] : peer)),
+    messages: (receive) => directMessages(devices, receive),
+    onChange: (listener) => devices.roll?.onChange(listener),
+  };
+}
+
 interface Message {
-  /** The removals that the sender's newest key follows. */
+  /** The sender's `Rotation.handled`. */
   readonly removals: readonly string[];
   /** One for each key of the sender. */
   readonly proofs: readonly string[];
@@ -32,14 +55,13 @@ function parse(bytes: Uint8Array): Message {
 /** Returns a function that resolves once the newest key follows all removals. */
 export function handOverKeys(
   node: Node,
-  devices: Pairing,
+  circle: Circle,
   ring: KeyRing,
-  removals: Removals,
+  removals: Rotation,
   report: (error: unknown) => void,
 ): () => Promise<void> {
   const heard = new Map<string, Message>();
   const sent = new Map<string, string>();
-  const recipients = (): string[] => devices.list().flatMap(({ peer, label }) => (label === KEEPER ? [] : peer));
 
   const take = async (peer: string): Promise<void> => {
     const message = heard.get(peer);
@@ -60,15 +82,15 @@ export function handOverKeys(
   };
   const exchange = async (): Promise<void> => {
     await removals.rotateIfDue();
-    for (const peer of recipients()) await take(peer).catch(report);
-    for (const peer of recipients()) tell(peer);
+    for (const peer of circle.recipients()) await take(peer).catch(report);
+    for (const peer of circle.recipients()) tell(peer);
   };
   let turn = Promise.resolve();
   const update = (): Promise<void> => (turn = turn.then(exchange, exchange));
   const changed = (): void =>
     void update().catch((error: { code?: string }) => error.code === "CLOSED" || report(error));
 
-  const messages = directMessages(devices, (peer, bytes) => {
+  const messages = circle.messages((peer, bytes) => {
     const message = parse(bytes);
     // The keeper can pair a node under any label, but cannot give it a key.
     if (!ring.export().some((key) => message.proofs.includes(proofOf(key, peer, node.id)))) return;
@@ -82,7 +104,7 @@ export function handOverKeys(
     changed();
   });
   ring.subscribe(changed);
-  devices.roll?.onChange(changed);
+  circle.onChange?.(changed);
   changed();
   return update;
 }

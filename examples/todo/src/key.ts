@@ -14,13 +14,17 @@ export function splitCode(code: string): { readonly invite: string; readonly key
   return { invite, keys };
 }
 
-/** Loads the stored keys and adds the given ones. The first device creates one. */
-export async function loadKeys(ring: KeyRing, node: Node, data: string, given: readonly string[]): Promise<void> {
+export async function checkKeys(given: readonly string[]): Promise<void> {
   await createKeyRing()
     .add(...given)
     .catch((cause: unknown) =>
       Promise.reject(new Error("The end of this code is damaged. Copy all of it.", { cause })),
     );
+}
+
+/** Loads the stored keys and adds the given ones. The first device creates one. */
+export async function loadKeys(ring: KeyRing, node: Node, data: string, given: readonly string[]): Promise<void> {
+  await checkKeys(given);
   await ring.attach(node, { store: true });
   // Where this example kept its key in release 0.2.0.
   if (existsSync(`${data}/key`)) await ring.add(await readFile(`${data}/key`));

@@ -32,14 +32,20 @@ function describe({ text, done, file }: Item): string {
   return `[${done ? "x" : " "}] ${text}${file ? ` (${file.name}, ${file.size} bytes)` : ""}`;
 }
 
-export async function openList(node: Node, ring: KeyRing, files: Files, print: (line: string) => void): Promise<List> {
+export async function openList(
+  node: Node,
+  ring: KeyRing,
+  files: Files,
+  print: (line: string) => void,
+  title: string = "To do",
+): Promise<List> {
   const type = sealed(itemMap, ring);
   // The list may arrive before its new key does.
   const open = () => node.open(LIST_ID, type, { allowLocked: true, recreate: true });
   const list = await open();
   const items = () => Object.entries(list.value()).toSorted(([one], [other]) => (one < other ? -1 : 1));
   const show = (): void => {
-    print(`To do (${items().length}):`);
+    print(`${title} (${items().length}):`);
     items().forEach(([, item], index) => print(`  ${index + 1}. ${describe(item)}`));
     if (sealStatus(list).locked > 0) print("Waiting for a new key. Keep this device and another online together.");
   };

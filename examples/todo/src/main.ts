@@ -6,25 +6,19 @@ import { type Notice, createNode } from "coppice";
 import { attachmentTypes } from "coppice/attachments";
 import { levelStorage } from "coppice/level";
 import { type KeyRing, createKeyRing, sealed } from "coppice/sealed";
+import { type Commands, type Selection, listCommands, pick, sharingCommands } from "./commands.ts";
 import { Files } from "./files.ts";
-import { KEEPER, handOverKeys } from "./handover.ts";
+import { KEEPER, circleOf, handOverKeys } from "./handover.ts";
 import { keep } from "./keeper.ts";
 import { loadKeys, splitCode, withKeys } from "./key.ts";
-import { LIST_ID, type List, SET_ASIDE, itemMap, openList } from "./list.ts";
+import { LIST_ID, SET_ASIDE, itemMap, openList } from "./list.ts";
 import { adviceAfterRemoval, checkName, describeDevices, nameAfterFolder, nameOf } from "./names.ts";
 import { startNetwork } from "./network.ts";
 import { Removals } from "./removals.ts";
+import { openSharing } from "./sharing.ts";
 
 const HELP =
-  "Type an item to add it. Commands: /done N, /delete N, /attach N PATH, /save N PATH, /clear, /invite, /keeper, /devices, /name NAME, /rename N NAME, /unpair N, /rotate, /leave, /quit";
-
-type Commands = Record<string, (number: string, ...words: string[]) => unknown>;
-
-function pick<Item>(items: readonly Item[], number: string): Item {
-  const item = items[Number(number) - 1];
-  if (item === undefined) throw new Error(`There is no number "${number}".`);
-  return item;
-}
+  "Type an item to add it. Commands: /done N, /delete N, /attach N PATH, /save N PATH, /clear, /invite, /keeper, /devices, /name NAME, /rename N NAME, /unpair N, /rotate, /leave, /share NAME, /join CODE, /lists, /list N, /people, /remove N, /part, /quit";
 
 /** Text from another device must not control the terminal. */
 function print(line: string): void {
@@ -40,24 +34,6 @@ async function invite(removals: Removals, ring: KeyRing): Promise<void> {
   const label = `device-${randomUUID().slice(0, 6)}`;
   const code = withKeys(await removals.invite(label), ring);
   print(`On the other device, run: npm run todo -- --data todo-data/${label} --join ${code}`);
-}
-
-function listCommands(list: List, files: Files): Commands {
-  return {
-    "/done": (number) => {
-      const [id, item] = pick(list.items(), number);
-      return list.change(id, { ...item, done: !item.done });
-    },
-    "/delete": (number) => list.change(pick(list.items(), number)[0], undefined),
-    "/attach": async (number, ...words) => {
-      const [id, item] = pick(list.items(), number);
-      await list.change(id, { ...item, file: await files.put(words.join(" ")) });
-    },
-    "/save": (number, ...words) => files.save(pick(list.items(), number)[1].file, words.join(" ")),
-    "/clear": () => list.clear(),
-    "/restore": () => list.takeCopies(true),
-    "/discard": () => list.takeCopies(false),
-  };
 }
 
 async function runDevice(data: string, relay: string | undefined, code: string | undefined): Promise<void> {
@@ -79,7 +55,7 @@ async function runDevice(data: string, relay: string | undefined, code: string |
   if (joining !== undefined) await devices.join(joining.invite);
   await nameAfterFolder(node, devices, data);
   const removals = new Removals(devices, ring, data);
-  const updateKeys = handOverKeys(node, devices, ring, removals, report);
+  const updateKeys = handOverKeys(node, circleOf(devices), ring, removals, report);
 
   const files = await Files.open(node, ring, print);
   const list = await openList(node, ring, files, print);
@@ -88,8 +64,10 @@ async function runDevice(data: string, relay: string | undefined, code: string |
     await list.reseal();
     print("The list is encrypted with a new key.");
   };
+  const sharing = await openSharing({ node, devices, data }, ring, { print, report });
+  const selection: Selection = {};
   const commands: Commands = {
-    ...listCommands(list, files),
+    ...sharingCommands({ sharing, devices, own: list }, selection, print),
     "/invite": () => invite(removals, ring),
     "/keeper": async () => {
       const code = await removals.invite(KEEPER);
@@ -104,9 +82,13 @@ async function runDevice(data: string, relay: string | undefined, code: string |
   };
   const run = async (line: string): Promise<unknown> => {
     const [command = "", number = "", ...words] = line.split(/\s+/);
-    await updateKeys();
-    if (line.startsWith("/")) return (commands[command] ?? (() => print(HELP)))(number, ...words);
-    return await list.add(line);
+    const chosen = selection.shared ?? { list, files, updateKeys };
+    await Promise.all([updateKeys(), chosen.updateKeys()]);
+    if (!line.startsWith("/")) return await chosen.list.add(line);
+    return (commands[command] ?? listCommands(chosen.list, chosen.files)[command] ?? (() => print(HELP)))(
+      number,
+      ...words,
+    );
   };
 
   await updateKeys();

@@ -59,16 +59,16 @@ async function quit(...devices: ReturnType<typeof start>[]): Promise<void> {
   await Promise.all(devices.map(({ exit }) => exit));
 }
 
-async function ringIn(folder: string): Promise<KeyRing> {
-  await using node = await createNode({ storage: levelStorage(join(folder, "node")), onNotice: () => {} });
+async function ringIn(folder: string, storage = "node"): Promise<KeyRing> {
+  await using node = await createNode({ storage: levelStorage(join(folder, storage)), onNotice: () => {} });
   const ring = createKeyRing();
   await ring.attach(node, { store: true });
   return ring;
 }
 
 /** Reads a group from the storage of a stopped node. */
-async function read<Value>(folder: string, name: string, ring: KeyRing): Promise<Value[]> {
-  await using node = await createNode({ storage: levelStorage(join(folder, "node")), onNotice: () => {} });
+async function read<Value>(folder: string, name: string, ring: KeyRing, storage = "node"): Promise<Value[]> {
+  await using node = await createNode({ storage: levelStorage(join(folder, storage)), onNotice: () => {} });
   return Object.values((await node.open(["todo", name], sealed(lwwMap(), ring))).value()) as Value[];
 }
 
@@ -348,4 +348,43 @@ test("/attach and /save explain their failures, and a file that is replaced or c
     ["a", "b", "todo-data"],
     [[], 0],
   ]);
+});
+
+test("a second person joins a shared list by one code, and is removed with a new key", async () => {
+  const cwd = await mkdtemp(join(tmpdir(), "coppice-todo-"));
+  onTestFinished(() => rm(cwd, { recursive: true, force: true }));
+  const [ann, bob] = [start(cwd, "--data", "ann"), start(cwd, "--data", "bob")];
+  const phoneArgs = await invited(ann, "/name Ann\n/invite");
+  const phone = start(cwd, ...phoneArgs);
+  const share = async () => {
+    const { length } = ann.output();
+    const printed = () => /types: (.*)\n/.exec(ann.output().slice(length))?.[1] ?? "";
+    ann.type("/share Bob");
+    await expect.poll(printed).not.toBe("");
+    return printed();
+  };
+  ann.type("PRIVATEWORD");
+  const command = await share();
+  ann.type("SHAREDWORD");
+  bob.type(`${command.split("+")[0]}\n${command}\nbread`);
+  await bob.shows("This code has no key");
+  for (const device of [ann, phone, bob]) await device.shows("Shared by Ann (2):");
+
+  ann.type("/people\n/remove 1\nLATERWORD");
+  await ann.shows("with:\n  1. Bob\n");
+  await ann.shows("Bob is removed, and Shared by Ann is encrypted with a new key.");
+  await phone.shows("LATERWORD");
+  await bob.shows("You are no member of Shared by Ann");
+  await quit(ann, phone, bob);
+  expect(bob.output()).not.toMatch(/PRIVATEWORD|LATERWORD/);
+  for (const folder of ["ann", "bob"]) expect((await filesIn(join(cwd, folder))).includes("SHAREDWORD")).toBe(false);
+
+  // Even with Ann's disk, Bob's keys read nothing.
+  const [id = ""] = await readdir(join(cwd, "ann/spaces"));
+  const withKeysOf = async (folder: string) => {
+    const ring = await ringIn(join(cwd, folder, "spaces"), id);
+    return await read<{ text: string }>(join(cwd, "ann/spaces"), "items", ring, id);
+  };
+  expect(await withKeysOf(phoneArgs[1] ?? "")).toHaveLength(3);
+  await expect(withKeysOf("bob")).rejects.toMatchObject({ code: "NO_KEY" });
 });
