@@ -79,7 +79,7 @@ const UNBUNDLED = ["packages/storage/src/backends/s3/settings.test.ts"];
 /** Tests of real processes, browsers and databases. A deep run starts them last, so that they do not compete with the simulations. */
 const REAL = [
   "test/{browser,checkers,compatibility,daemon,feeds,fleet,newest-libp2p,package,processes,smoke,soak,sweep}/*.test.ts",
-  "test/{docs,full-disk,runbook,users}/*.deep.test.ts",
+  "test/{docs,full-disk,runbook,spaces,users}/*.deep.test.ts",
   "test/client-writes/fleet*.test.ts",
   "examples/**/*.deep.test.ts",
   "packages/**/postgres/*.deep.test.ts",

@@ -28,6 +28,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["transport", "frames over libp2p beside raw libp2p and TCP: half a minute"],
   ["idle", "traffic of an idle device with two relayed peers, and dead links, needs root: seven minutes"],
   ["relay", "two devices behind NAT routers and a relay, in network namespaces, needs root: six minutes"],
+  ["spaces", "memory, files and CPU time of 40 idle spaces: two minutes"],
   ["fan-out", "one write to 1 000 and 10 000 watchers beside a bare broadcast: two minutes"],
   ["yjs-writers", "a remote update where up to 4 000 clients have written, beside Yjs: ten seconds"],
   ["sealed", "encrypted groups beside plain ones: half a minute"],

@@ -1,7 +1,8 @@
 import { createNode, gCounter, parseShareLink } from "coppice";
 import { levelStorage } from "coppice/level";
-import { libp2pTransport, pairing } from "coppice/libp2p";
+import { type Pairing, libp2pTransport, pairing } from "coppice/libp2p";
 import { relays } from "coppice/relay";
+import { openSpaces } from "coppice/spaces";
 import { sharedTabs } from "coppice/tabs";
 
 /** Starts a member that is reached through a relay, counts to 2, and returns an invite. */
@@ -21,10 +22,20 @@ async function startTab(relay: string): Promise<void> {
   Object.assign(globalThis, { devices, node, count: await node.open("count", gCounter) });
 }
 
+/** Opens the spaces whenever this tab leads. */
+async function followSpaces(devices: Pairing): Promise<void> {
+  for (;;) {
+    const optionsOf = (id: string) => ({ types: [gCounter], storage: levelStorage(`app-${id}`), onNotice() {} });
+    const spaces = await openSpaces(devices, optionsOf, { wait: true });
+    Object.assign(globalThis, { spaces });
+    await spaces.closed;
+  }
+}
+
 /** Connects as the guest of a share link, and returns the id of the peer. */
 async function visit(link: string, address: string): Promise<string> {
   const node = await createNode({ transport: libp2pTransport(), credential: parseShareLink(link).credential });
   return await node.connect(address);
 }
 
-Object.assign(globalThis, { invite, startTab, visit });
+Object.assign(globalThis, { followSpaces, invite, startTab, visit });

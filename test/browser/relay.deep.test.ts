@@ -1,6 +1,7 @@
 import { createNode, gCounter, parseShareLink } from "coppice";
 import { libp2pTransport, pairing } from "coppice/libp2p";
 import { relays, startRelay } from "coppice/relay";
+import { openSpaces } from "coppice/spaces";
 import { expect, it } from "vitest";
 import { describeInEngines } from "./engines.ts";
 import { PageServer, bundlePage } from "./page-server.ts";
@@ -66,6 +67,36 @@ describeInEngines("a page with the option relays", (engine) => {
     const { link } = await node.share("count", "read");
     const [port, second] = parseShareLink(link).addresses.at(-1)?.split("/p2p/") ?? [];
     expect(await follower.evaluate(`visit("${link}", "${port}/p2p/${node.id}")`)).toBe(second);
+    expect(device.errors).toEqual([]);
+  });
+
+  it("opens its spaces in each tab that becomes the leader", async ({ onTestFinished }) => {
+    const relay = await startRelay({ listen: ["/ip4/127.0.0.1/tcp/0/ws"], allow: "any" });
+    const [files, device] = [new PageServer(await bundlePage("relay-page.ts")), await engine.start()];
+    onTestFinished(async () => void (await Promise.all([device.remove(), files.close(), relay.close()])));
+    const url = await files.listen();
+    const openTab = async () => {
+      const tab = await device.open(url);
+      await expect.poll(() => tab.evaluate("typeof startTab")).toBe("function");
+      await tab.evaluate(`startTab(${JSON.stringify(relay.addresses()[0])}).then(() => void followSpaces(devices))`);
+      return tab;
+    };
+    const [leader, follower] = [await openTab(), await openTab()];
+    const devices = pairing();
+    await using _ = await createNode({
+      transport: libp2pTransport({ admission: devices, relays: relays(relay.addresses()) }),
+    });
+    const space = await (await openSpaces(devices, () => ({ types: [gCounter], onNotice() {} }))).create("Household");
+    await expect.poll(() => relay.status().reservations).toBe(2);
+    await expect.poll(() => leader.evaluate("typeof spaces")).toBe("object");
+    await leader.evaluate(`spaces.join(${JSON.stringify(await space.invite("Bob"))}).then(() => {})`);
+    expect(await follower.evaluate("typeof spaces")).toBe("undefined");
+
+    await leader.close();
+    const count = await space.node.open("count", gCounter);
+    await count.mutate((counter) => counter.increment(3));
+    const read = 'globalThis.spaces?.list()[0]?.node.find("count").then((replica) => replica?.value())';
+    await expect.poll(() => follower.evaluate(read)).toBe(3);
     expect(device.errors).toEqual([]);
   });
 });

@@ -19,6 +19,7 @@ import { changeFeed, removeFeed } from "coppice/feeds";
 import { startRelay } from "coppice/relay";
 import { s3Storage } from "coppice/s3";
 import { createKeyRing, reseal } from "coppice/sealed";
+import { openSpaces } from "coppice/spaces";
 import { connectPage, sharedTabs } from "coppice/tabs";
 import * as testing from "coppice/testing";
 import { webSocketTransport } from "coppice/websocket";
@@ -45,7 +46,12 @@ const aborted = { signal: AbortSignal.abort() };
 const suite = { describe: () => {}, it: () => {} };
 const view = { name: "v", kind: "scalar", handler: () => 1 } as const;
 
-afterAll(() => node.close());
+const devices = pairing();
+const device = await createNode({ transport: libp2pTransport({ admission: devices }) });
+let spaceOptions = {};
+const spaces = await openSpaces(devices, () => spaceOptions);
+
+afterAll(() => Promise.all([node.close(), device.close()]));
 afterEach(() => void vi.restoreAllMocks());
 
 async function* nothing(): AsyncGenerator<Uint8Array> {}
@@ -145,6 +151,14 @@ const THROWING: Calls = {
   "OverLibp2pOptions overLibp2p": (odd) => overLibp2p({ handle() {} } as never, odd),
   "InviteOptions invite": (odd) => pairing().invite(odd),
   "JoinOptions join": (odd) => pairing().join("", odd),
+  "OpenSpacesOptions openSpaces": (odd) => openSpaces(pairing(), () => ({}), odd),
+  "- create": (odd) => spaces.create("a", odd),
+  "SignalOptions spaces.join": (odd) => spaces.join("", odd),
+  "- space.invite": async (odd) => (await spaces.create("a")).invite("b", odd),
+  "SpaceNodeOptions spaces.create": (odd) => (
+    (spaceOptions = odd),
+    spaces.create("a").finally(() => (spaceOptions = {}))
+  ),
   "RelayOptions startRelay": (odd) => startRelay(odd),
   "WebSocketTransportOptions webSocketTransport": (odd) => webSocketTransport([], odd),
   "WebSocketClientsOptions webSocketClients": (odd) => http.webSocketClients(odd),

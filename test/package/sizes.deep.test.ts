@@ -65,7 +65,12 @@ const PAGES: { name: string; program: string; without: RegExp; isLending?: boole
     program: MEMBER + use("libp2pTransport", "coppice/libp2p"),
     without: /circuit-relay|libp2p\/relay\/|libp2p\/pairing\//,
   },
-  { name: "member: pairing", program: PAIRING, without: /circuit-relay|libp2p\/relay\// },
+  { name: "member: pairing", program: PAIRING, without: /circuit-relay|libp2p\/relay\/|\/spaces\// },
+  {
+    name: "member: pairing and spaces",
+    program: PAIRING + use("openSpaces", "coppice/spaces"),
+    without: /circuit-relay/,
+  },
   { name: "member: pairing and relays", program: PAIRING + use("relays", "coppice/relay"), without: /relay-server/ },
   { name: "member: its own libp2p", program: MEMBER + OWN_LIBP2P, without: OUR_LIBP2P, isLending: true },
   {

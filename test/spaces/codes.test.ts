@@ -1,0 +1,124 @@
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { createNode, inspect } from "coppice";
+import { levelStorage } from "coppice/level";
+import { libp2pTransport, pairing } from "coppice/libp2p";
+import { expect, test, vi } from "vitest";
+import { parseCode } from "../../packages/replication/src/spaces/code.ts";
+import { type Device, arrives, names, share, startDevice, write } from "./device.test-support.ts";
+
+const wrap = (code: string, between: string) => code.match(/.{1,9}/g)?.join(between) ?? "";
+
+async function expectNothingLeft({ spaces, data, node }: Device) {
+  expect([spaces.list(), spaces.failed()]).toEqual([[], []]);
+  expect(await readdir(join(data, "spaces")).catch(() => [])).toEqual([]);
+  expect(await inspect(node)).toEqual([]);
+}
+
+test("a code works as people paste it, and a name stays text", async () => {
+  const [ann, bob] = [await startDevice(), await startDevice()];
+  const name = '../"Küche" 🍳 }\n';
+  const space = await ann.spaces.create(name, { as: "Ann" });
+  const code = await space.invite("Bob");
+  const forms = [
+    `Hi! Join us: "${code}". See you`,
+    `<${code}>`,
+    wrap(code, "\r\n"),
+    wrap(code, "\n> "),
+    wrap(code, "=\n"),
+    wrap(code, "\u200B"),
+    code.replaceAll("-", "\u2011"),
+    `C${code.slice(1)}`,
+    `https://example.com/#${code}`,
+  ];
+  for (const form of forms) expect(parseCode(form)).toMatchObject({ id: space.id, name, host: ann.node.id });
+  const joined = await bob.spaces.join(forms[3] ?? "");
+  expect([joined.name, names(joined.people())]).toEqual([name, ["Ann", "Bob"]]);
+});
+
+test("no mistyped character leads to another space or name", async () => {
+  const space = await (await startDevice()).spaces.create("Household");
+  const code = await space.invite("Bob");
+  const { id, name, label } = parseCode(code);
+  for (let at = 0; at < code.length; at++) {
+    for (const typo of [code.slice(0, at), `${code.slice(0, at)}x${code.slice(at + 1)}`]) {
+      const result = await Promise.resolve(typo)
+        .then(parseCode)
+        .catch((error: { code: string }) => error.code);
+      if (typeof result === "string") expect(result).toBe("INVALID_OPTIONS");
+      else expect(result).toMatchObject({ id, name, label });
+    }
+  }
+});
+
+test(
+  "a used, revoked, expired, foreign or malformed code fails clearly, and leaves nothing",
+  { tags: "deep" },
+  async () => {
+    const [ann, bob, cem] = [await startDevice(), await startDevice(), await startDevice()];
+    const space = await ann.spaces.create("Household", { as: "Ann" });
+    const [used, revoked, expired] = [await space.invite("Bob"), await space.invite("Cem"), await space.invite("Cem")];
+    await bob.spaces.join(used);
+    expect([await space.revoke(revoked), await space.revoke(revoked)]).toEqual([true, false]);
+    const erased = await ann.spaces.create("Gone");
+    const ofErased = await erased.invite("Cem");
+    await erased.leave();
+    await ann.spaces.erase(erased.id);
+    const cases: [unknown, string, string][] = [
+      [used, "NOT_ADMITTED", "already used"],
+      [revoked, "NOT_ADMITTED", "was revoked"],
+      [ofErased, "NOT_ADMITTED", "does not have this space"],
+      [await ann.devices.invite(), "INVALID_OPTIONS", "pairs the devices of one person"],
+      [used.slice(0, -20), "INVALID_OPTIONS", "incomplete or mistyped"],
+      ["", "INVALID_OPTIONS", "begins with coppice-space-1."],
+      [undefined, "INVALID_OPTIONS", "begins with coppice-space-1."],
+    ];
+    for (const [text, code, message] of cases) {
+      await expect(cem.spaces.join(text as string)).rejects.toMatchObject({
+        code,
+        message: expect.stringContaining(message),
+      });
+      await expectNothingLeft(cem);
+    }
+    await expect(cem.devices.join(expired)).rejects.toMatchObject({ code: "INVALID_OPTIONS" });
+    await expect(ann.spaces.join(expired)).rejects.toThrow("enter the code on the other device");
+    await expect(cem.spaces.join(expired, { signal: AbortSignal.abort(new Error("stop")) })).rejects.toThrow("stop");
+    const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 2 * 86_400_000);
+    await expect(cem.spaces.join(expired).finally(() => clock.mockRestore())).rejects.toMatchObject({
+      code: "INVITE_EXPIRED",
+    });
+    await expectNothingLeft(cem);
+    expect([names(space.people()), space.excluded(), space.state]).toEqual([["Ann", "Bob"], [], "member"]);
+
+    await ann.node.close();
+    await expect(cem.spaces.join(expired)).rejects.toMatchObject({ code: "DIAL_FAILED" });
+    // The same device, in a program that does not open its spaces.
+    const listen = [
+      `/ip4/127.0.0.1/tcp/${/tcp\/(\d+)/.exec(Buffer.from(expired.slice(16), "base64url").toString())?.[1]}`,
+    ];
+    await using _ = await createNode({
+      storage: levelStorage(ann.data),
+      transport: libp2pTransport({ listen, admission: pairing() }),
+      onNotice() {},
+    });
+    await expect(cem.spaces.join(expired)).rejects.toThrow("has not opened its spaces");
+    await expectNothingLeft(cem);
+  },
+);
+
+test("the code of a removed person does not bring that person back", { tags: "deep" }, async () => {
+  const [ann, bob] = [await startDevice(), await startDevice()];
+  const [space, bobs] = await share(ann, bob);
+  await write(space, "before");
+  await arrives(bobs, "before");
+  const code = await bobs.invite("Ann");
+  await expect(space.remove("Bob")).rejects.toThrow("the field `id`");
+  expect(await space.remove(space.people().find(({ isMe }) => !isMe)?.id ?? "")).toBe(true);
+  await expect(ann.spaces.join(code)).rejects.toThrow("not from one of its members");
+  await expect.poll(() => bobs.state).toBe("removed");
+  await expect(bobs.invite("Cem")).rejects.toMatchObject({ code: "NOT_ADMITTED" });
+  expect([names(space.people()), space.excluded()]).toEqual([["Ann"], []]);
+
+  await Promise.all([ann.node.close(), bob.node.close()]);
+  expect((await startDevice({ data: bob.data })).spaces.list().map(({ state }) => state)).toEqual(["removed"]);
+});
