@@ -138,8 +138,9 @@ describe.skipIf(chromium === undefined)("images in the notes example", { timeout
       await goOffline(user);
       await user.reload();
       await expect.poll(widths(user)).toEqual([300, 900]);
-      await expect.poll(content(user, ".progress")).toBeUndefined();
       await user.device.setOffline(false);
+      // Not before: after a reload, a recent upload counts as unsent until the server has answered.
+      await expect.poll(content(user, ".progress")).toBeUndefined();
     }
   });
 
