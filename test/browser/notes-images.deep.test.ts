@@ -10,6 +10,7 @@ import { findChromium, startChromium } from "./chromium.ts";
 import type { Device, Tab } from "./device.ts";
 import {
   EDITOR,
+  REST_SAVED,
   SAVED,
   type User,
   content,
@@ -17,6 +18,7 @@ import {
   goOffline,
   openSharedNote,
   press,
+  review,
   share,
   shows,
   signUp,
@@ -28,9 +30,9 @@ import { ServerProcess } from "./server-process.ts";
 const chromium = findChromium();
 
 /** Noise does not compress, so the file has several parts. */
-const photo = (width: number): string => `(async () => {
-  const canvas = new OffscreenCanvas(${width}, 400);
-  const pixels = new ImageData(${width}, 400);
+const photo = (width: number, height: number = 400): string => `(async () => {
+  const canvas = new OffscreenCanvas(${width}, ${height});
+  const pixels = new ImageData(${width}, ${height});
   pixels.data.forEach((_, at) => (pixels.data[at] = Math.random() * 256));
   canvas.getContext("2d").putImageData(pixels, 0, 0);
   return new File([await canvas.convertToBlob()], "photo.png", { type: "image/png" });
@@ -48,10 +50,38 @@ async function add(page: Tab, how: "paste" | "drop", file: string): Promise<void
   })()`);
 }
 
+/** Presses a button, and answers the file dialog that it opens. Resolves to the input's `capture`. */
+async function choose(page: Tab, button: string, file: string): Promise<string | null> {
+  await type(page, "");
+  return await page.evaluate(`(async () => {
+    const data = new DataTransfer();
+    data.items.add(await ${file});
+    let input;
+    const answer = (event) => event.target.type === "file" && (event.preventDefault(), (input = event.target));
+    addEventListener("click", answer);
+    ${element(`[title="${button}"]`)}.click();
+    removeEventListener("click", answer);
+    input.files = data.files;
+    input.dispatchEvent(new Event("change", { bubbles: true }));
+    return input.getAttribute("capture");
+  })()`);
+}
+
+const pasteHtml = (page: Tab, html: string): Promise<void> =>
+  page.evaluate(`{
+    const clipboardData = new DataTransfer();
+    clipboardData.setData("text/html", ${JSON.stringify(html)});
+    ${element(EDITOR)}.dispatchEvent(new ClipboardEvent("paste", { bubbles: true, cancelable: true, clipboardData }));
+  }`);
+
+/** The width and height that each image takes in the text. */
+const boxes = (page: Tab) => () =>
+  page.evaluate<number[][]>('[...document.querySelectorAll(".image")].map((it) => [it.offsetWidth, it.offsetHeight])');
+
 const IMAGES = '[...document.querySelectorAll(".image img")]';
 const widths = (page: Tab) => () => page.evaluate<number[]>(`${IMAGES}.map((image) => image.naturalWidth)`);
-const digests = (page: Tab) =>
-  page.evaluate<string[]>(`Promise.all(${IMAGES}.map(async ({ src }) =>
+const digests = (page: Tab, elements: string = IMAGES) =>
+  page.evaluate<string[]>(`Promise.all(${elements}.map(async ({ href, src = href }) =>
     new Uint8Array(await crypto.subtle.digest("SHA-256", await (await fetch(src)).arrayBuffer())).join()))`);
 
 /** A bar may be gone before a poll sees it. */
@@ -108,7 +138,7 @@ describe.skipIf(chromium === undefined)("images in the notes example", { timeout
     rmSync(directory, { recursive: true });
   });
 
-  it("a photo that is pasted offline survives a reload, and reaches the other user", async () => {
+  it("a photo that is pasted offline survives a reload, and fills a placeholder of its size for the other user", async () => {
     await share(ann, "write");
     await goOffline(ann);
     const annsBars = await recordProgress(ann);
@@ -118,13 +148,22 @@ describe.skipIf(chromium === undefined)("images in the notes example", { timeout
     await expect.poll(status(ann)).toBe("offline, saved here");
     await ann.reload();
     await expect.poll(widths(ann)).toEqual([900]);
-    await shows(ann, ".image .progress", "Uploading");
+    await shows(ann, ".image .caption", "Uploads when you are online");
+    expect(await content(ann, "progress")()).toBeUndefined();
 
     await ann.device.setOffline(false);
-    await expect.poll(content(ann, ".progress")).toBeUndefined();
+    await expect.poll(content(ann, ".caption")).toBeUndefined();
+    await type(ann, " Arrived.");
+    await shows(bob, "nav", "Arrived.");
+    await goOffline(bob);
     const bobsBars = await recordProgress(bob);
     await openSharedNote(bob);
+    await shows(bob, ".image .caption", "Appears when you are online");
+    const placeholders = await boxes(bob)();
+    await bob.device.setOffline(false);
     await expect.poll(widths(bob)).toEqual([900]);
+    expect(placeholders).toEqual(await boxes(bob)());
+    expect(placeholders.map(([width = 0, height = 0]) => width / height)).toEqual([expect.closeTo(900 / 400, 1)]);
     expect(await bobsBars()).toContain("Downloading");
     expect(await digests(bob)).toEqual(await digests(ann));
     first = await ann.evaluate(`${element(EDITOR)}.editor.$node("image").attributes.file`);
@@ -140,7 +179,7 @@ describe.skipIf(chromium === undefined)("images in the notes example", { timeout
       await expect.poll(widths(user)).toEqual([300, 900]);
       await user.device.setOffline(false);
       // Not before: after a reload, a recent upload counts as unsent until the server has answered.
-      await expect.poll(content(user, ".progress")).toBeUndefined();
+      await expect.poll(content(user, ".caption")).toBeUndefined();
     }
   });
 
@@ -149,26 +188,73 @@ describe.skipIf(chromium === undefined)("images in the notes example", { timeout
     await shows(ann, "main [role=alert]", "“huge.png” is too large: the limit is 20 MB.");
     await add(ann, "drop", 'new File(["text"], "a.txt", { type: "text/plain" })');
     await shows(ann, "main [role=alert]", "“a.txt” is no PNG");
+    await add(ann, "paste", 'new File(["text"], "b.png", { type: "image/png" })');
+    await shows(ann, "main [role=alert]", "“b.png” is no PNG");
     await ann.evaluate(
       `${element(EDITOR)}.editor.commands.insertContent({ type: "image", attrs: { file: { id: 1 } } })`,
     );
-    await shows(bob, ".image [role=alert]", "This image is damaged.");
+    await shows(bob, ".paper", "This image is damaged.");
     await press(ann, "Undo");
-    await expect.poll(content(bob, ".image [role=alert]")).toBeUndefined();
+    await expect.poll(content(bob, ".paper")).not.toContain("damaged");
   });
 
-  it("a photo of a user who may no longer edit is refused", async () => {
+  it("a refused photo has a preview and a download, also offline, and can be discarded", async () => {
     await goOffline(bob);
-    await add(bob, "paste", photo(200));
-    await shows(bob, ".image .progress", "");
+    expect(await choose(bob, "Take a photo", photo(200))).toBe("environment");
     await expect.poll(widths(bob)).toEqual([300, 900, 200]);
+    const taken = (await digests(bob)).slice(2);
     await share(ann, "read");
     await bob.device.setOffline(false);
-    await shows(bob, ".image [role=alert]", "was refused by the server");
+    await shows(bob, ".paper", "Not accepted, only on this device");
+    await expect.poll(status(bob)).toBe(REST_SAVED);
+    await goOffline(bob);
+    await review(bob);
+    await expect.poll(() => bob.evaluate(`${element("dialog[open] img")}?.naturalWidth`)).toBe(200);
+    expect(await digests(bob, `[${element("a[download='photo.png']")}]`)).toEqual(taken);
+    expect(await bob.evaluate('document.querySelectorAll("article, .banner").length')).toBe(1);
+    await bob.device.setOffline(false);
+    await bob.click("article .danger");
+    await expect.poll(widths(bob)).toEqual([300, 900]);
+    await expect.poll(content(bob, ".set-aside")).toBeUndefined();
     await expect.poll(status(bob)).toBe(SAVED);
-    await press(bob, "Discard images");
-    await expect.poll(content(bob, ".banners")).not.toContain("refused images");
     expect(await as(ann, (files) => files.list())).toHaveLength(2);
+  });
+
+  it("a refused note is kept with copies of its images; a tall one fits the window, and can be resized", async () => {
+    await share(ann, "write");
+    await shows(bob, EDITOR, "Arrived.");
+    await goOffline(bob);
+    expect(await choose(bob, "Add an image", photo(100, 2000))).toBeNull();
+    await expect.poll(widths(bob)).toEqual([300, 900, 100]);
+    const before = await digests(bob);
+    await share(ann, "read");
+    await bob.device.setOffline(false);
+    await expect.poll(status(bob)).toBe(REST_SAVED);
+    await review(bob);
+    await press(bob, "Keep as my note");
+    await expect.poll(content(bob, ".set-aside")).toBeUndefined();
+    await expect.poll(status(bob)).toBe(SAVED);
+    expect(await bob.evaluate("location.hash")).toMatch(/^#bob\//);
+    await expect.poll(() => digests(bob)).toEqual(before);
+    // The photo that he discarded was not sent when he could edit again.
+    expect(await boxes(ann)()).toHaveLength(2);
+
+    const height = async () => (await boxes(bob)())[2]?.[1] ?? 0;
+    const large = await height();
+    expect(large).toBeLessThan(await bob.evaluate<number>("innerHeight"));
+    await bob.click(".tiptap p:last-child .image");
+    await press(bob, "Small");
+    await expect.poll(height).toBeLessThan(large / 2);
+  });
+
+  it("images that are pasted into another note are copied, and one that cannot be is told", async () => {
+    const before = await digests(bob);
+    const html = await bob.evaluate<string>(`${element(EDITOR)}.editor.getHTML()`);
+    await press(bob, "New note");
+    await shows(bob, ".is-editor-empty", "");
+    await pasteHtml(bob, `${html}<img src="data:,">`);
+    await expect.poll(() => digests(bob)).toEqual(before);
+    await shows(bob, "main [role=alert]", "Some images could not be copied");
   });
 
   it("a viewer reads, and a user without access does not, also on an open connection", async () => {

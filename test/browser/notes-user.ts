@@ -3,6 +3,8 @@ import { expect, vi } from "vitest";
 import { ACTION_TIMEOUT_MS, type Device, type Tab } from "./device.ts";
 
 export const SAVED = "saved on the server";
+/** The status instead of `SAVED` while there is refused work. */
+export const REST_SAVED = "all else is saved";
 export const EDITOR = ".tiptap[contenteditable=true]";
 
 export interface User extends Tab {
@@ -48,6 +50,13 @@ export async function openSharedNote(page: Tab): Promise<void> {
 export async function goOffline(user: User): Promise<void> {
   await user.device.setOffline(true);
   await expect.poll(status(user)).toMatch(/^offline/);
+}
+
+/** Opens the list of refused work. */
+export async function review(page: Tab): Promise<void> {
+  await shows(page, ".set-aside [role=alert]", "Changes not accepted");
+  await press(page, "Changes not accepted");
+  await shows(page, "dialog[open] article", "");
 }
 
 export async function enter(page: Tab, name: string, password: string): Promise<void> {

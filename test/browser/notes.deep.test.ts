@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import type { Device } from "./device.ts";
 import { describeInEngines } from "./engines.ts";
 import {
+  REST_SAVED,
   SAVED,
   type User,
   content,
@@ -16,6 +17,7 @@ import {
   goOffline,
   openSharedNote,
   press,
+  review,
   share,
   shows,
   signUp,
@@ -115,14 +117,17 @@ describeInEngines("the notes example", (engine) => {
     await type(bob, " late");
     await share(ann, "read");
     await bob.device.setOffline(false);
-    await shows(bob, "[role=alert]", "were not accepted");
-    await expect.poll(status(bob)).toBe(SAVED);
-    await shows(bob, "[role=status] + mark", "set aside");
+    await shows(bob, "[role=alert]", "Changes not accepted");
+    await expect.poll(status(bob)).toBe(REST_SAVED);
     // His editor keeps its document, and so the text that was set aside.
     expect([await text(ann)(), await text(bob)()].map((shown) => shown?.endsWith(" late"))).toEqual([false, true]);
     await shows(bob, ".tiptap[contenteditable=false]", "");
     await share(ann, "none");
     await shows(bob, "main", "no longer shared with you");
+    await review(bob);
+    await shows(bob, "dialog[open] blockquote", " late");
+    const download = await bob.evaluate(`fetch(${element("a[download='Plan.txt']")}.href).then((it) => it.text())`);
+    expect(download).toMatch(/^Plan\nStart\..* late$/);
     await press(bob, "Keep as my note");
     await shows(bob, "main", "Share this note");
     await expect.poll(text(bob)).toMatch(/ late$/);

@@ -6,7 +6,8 @@ import { Doc } from "yjs";
 import { text, textId } from "../model.ts";
 import { NoteList } from "./note-list.tsx";
 import { Note } from "./note.tsx";
-import { Banners, SaveStatus } from "./status.tsx";
+import { SetAside } from "./set-aside.tsx";
+import { Banner, SaveStatus } from "./status.tsx";
 import { SignOut } from "./sign-out.tsx";
 import type { Workspace } from "./workspace.ts";
 
@@ -19,7 +20,7 @@ export function App({ workspace }: { workspace: Workspace }) {
   const path = useSyncExternalStore(onHashChange, () => location.hash.slice(1, 100));
   return (
     <div className={path === "" ? "app" : "app has-note"}>
-      <Banners workspace={workspace} />
+      <Banner node={workspace.node} />
       <NoteList workspace={workspace} current={path} />
       <main>
         {path === "" ? (
@@ -28,6 +29,7 @@ export function App({ workspace }: { workspace: Workspace }) {
           <Current key={path} workspace={workspace} path={path} />
         )}
       </main>
+      <SetAside workspace={workspace} />
       <footer>
         <SaveStatus node={workspace.node} />
         <span className="name">{workspace.name}</span>

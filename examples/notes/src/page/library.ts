@@ -24,7 +24,7 @@ const summaries = defineTable({
 
 export const pathOf = ({ owner, id }: NoteRef) => `${owner}/${id}`;
 
-function linesOf(part: unknown): string[] {
+export function linesOf(part: unknown): string[] {
   if (part instanceof XmlText) return [(part.toDelta() as { insert: string }[]).map(({ insert }) => insert).join("")];
   return part instanceof XmlFragment ? part.toArray().flatMap(linesOf) : [];
 }
@@ -94,11 +94,19 @@ function createLibrary(node: BaseNode, table: TableOf<typeof summaries>, listing
     }));
   }
 
+  /** An open text holds on to its refused edits, and would send them if the permission came back. They end when it closes. */
+  async function reopen(note: NoteRef): Promise<void> {
+    drop(pathOf(note));
+    // React closes the note's provider before the next task.
+    await new Promise((resolve) => setTimeout(resolve));
+    await refresh();
+  }
+
   function close(): void {
     isClosed = true;
     for (const stop of stops) stop();
     for (const replica of texts.values()) replica.close();
   }
 
-  return { table, refresh, close };
+  return { table, refresh, reopen, close };
 }

@@ -4,13 +4,15 @@ import { CollaborationCaret } from "@tiptap/extension-collaboration-caret";
 import { Placeholder } from "@tiptap/extensions";
 import { Editor } from "@tiptap/react";
 import { StarterKit } from "@tiptap/starter-kit";
-import { useRow, useSaveState } from "coppice/react";
+import { useSaveState } from "coppice/react";
 import type { YjsProvider } from "coppice/yjs";
 import { useEffect, useState } from "react";
+import { useImageAdder } from "./add-images.ts";
 import { imageNode } from "./image.tsx";
 import type { Summary } from "./library.ts";
+import { NoteHeader } from "./note-header.tsx";
 import { Paper } from "./paper.tsx";
-import { Share } from "./share.tsx";
+import { Files } from "./picture.tsx";
 import { Toolbar } from "./toolbar.tsx";
 import type { Workspace } from "./workspace.ts";
 
@@ -31,7 +33,7 @@ function createEditor(provider: YjsProvider, name: string, path: string): Editor
       imageNode(path),
     ],
     editable: false,
-    editorProps: { attributes: { "aria-label": "Text of the note" } },
+    editorProps: { scrollMargin: 24, attributes: { "aria-label": "Text of the note" } },
     onUpdate({ transaction }) {
       const isDue = Date.now() - (about.get("editedAt") ?? 0) > EDITED_STEP_MS;
       if (isDue && !isChangeOrigin(transaction)) about.set("editedAt", Date.now());
@@ -39,49 +41,40 @@ function createEditor(provider: YjsProvider, name: string, path: string): Editor
   });
 }
 
-export function Note({ workspace, note, provider }: { workspace: Workspace; note: Summary; provider: YjsProvider }) {
-  const isReader = provider.mode === "read";
-  const isEditable = useSaveState(workspace.node).status !== "not saved" && !isReader;
-  const lastEdit = useRow(workspace.edited, [workspace.name, note.owner, note.id]);
-  const [editor, setEditor] = useState<Editor>();
+interface Props {
+  readonly workspace: Workspace;
+  readonly note: Summary;
+  readonly provider: YjsProvider;
+}
 
+export function Note({ workspace, note, provider }: Props) {
+  const [editor, setEditor] = useState<Editor>();
   useEffect(() => {
     const created = createEditor(provider, workspace.name, note.path);
     setEditor(created);
     return () => created.destroy();
   }, [provider]);
+  return editor && <OpenNote workspace={workspace} note={note} provider={provider} editor={editor} />;
+}
+
+function OpenNote({ workspace, note, provider, editor }: Props & { readonly editor: Editor }) {
+  const { status, isOnline } = useSaveState(workspace.node);
+  const isReader = provider.mode === "read";
+  const isEditable = status !== "not saved" && !isReader;
+  const adder = useImageAdder(workspace.node, note, editor);
   useEffect(() => {
-    if (editor === undefined || editor.isDestroyed) return;
+    if (editor.isDestroyed) return;
     editor.setEditable(isEditable, false);
     if (editor.isEmpty) editor.view.focus();
   }, [editor, isEditable]);
 
-  const remove = () => confirm(`Delete “${note.title}” for everybody?`) && void workspace.remove(note);
+  const toolbar = isEditable && (
+    <Toolbar editor={editor} onImages={(images) => void adder.addFiles(images, { isInline: false })} />
+  );
   return (
-    <>
-      <header>
-        <a className="back" href="#">
-          ‹ Notes
-        </a>
-        {editor !== undefined && isEditable && <Toolbar editor={editor} />}
-        {note.owner === workspace.name ? (
-          <div className="actions">
-            <button onClick={remove}>Delete</button>
-            <Share workspace={workspace} note={note} />
-          </div>
-        ) : (
-          <small className="actions">
-            Shared by <span className="name">{note.owner}</span>
-            {isReader && ", read only"}
-          </small>
-        )}
-      </header>
-      {lastEdit && (
-        <small className="edited">
-          Last edited by <span className="name">{lastEdit.by}</span>
-        </small>
-      )}
-      {editor !== undefined && <Paper node={workspace.node} note={note} editor={editor} />}
-    </>
+    <Files value={{ files: adder.files, isOnline }}>
+      <NoteHeader workspace={workspace} note={note} isReader={isReader} toolbar={toolbar} />
+      <Paper path={note.path} editor={editor} adder={adder} />
+    </Files>
   );
 }

@@ -1,66 +1,51 @@
-// The area of the editor. It stores pasted and dropped images, offline too, and inserts their references.
+// The area of the editor. It takes pasted and dropped images, and tells how storing them goes.
 import { type Editor, EditorContent } from "@tiptap/react";
-import type { BaseNode } from "coppice";
-import { useAttachments } from "coppice/react";
-import { type DragEvent, type SyntheticEvent, useState } from "react";
-import { type NoteRef, imagesId } from "../model.ts";
-import { Files, IMAGE_MEGABYTES_MAX, Progress, explain } from "./image.tsx";
+import type { DragEvent, SyntheticEvent } from "react";
+import type { ImageAdder } from "./add-images.ts";
+import { Icon } from "./icon.tsx";
+import { Caption } from "./picture.tsx";
 
-const IMAGE_TYPE = /^image\/(png|jpeg|gif|webp|avif)$/;
-
-export function Paper({ node, note, editor }: { node: BaseNode; note: NoteRef; editor: Editor }) {
-  const files = useAttachments(node, imagesId(note), { bytesMax: IMAGE_MEGABYTES_MAX * 1e6 });
-  const [stored, setStored] = useState<number>();
-  const [problem, setProblem] = useState<string>();
-
-  async function add(image: File): Promise<void> {
-    if (!IMAGE_TYPE.test(image.type)) return setProblem(`“${image.name}” is no PNG, JPEG, GIF, WebP or AVIF image.`);
-    if (files === undefined) return setProblem("Images cannot be stored at the moment.");
-    setStored(0);
-    try {
-      const file = await files.put(image, { keep: true, onProgress: (done) => setStored(done.doneBytes / image.size) });
-      if (!editor.isDestroyed) editor.commands.insertContent({ type: "image", attrs: { file } });
-    } catch (error) {
-      setProblem(explain(image.name, error));
-    } finally {
-      setStored(undefined);
-    }
-  }
-
-  async function take(event: SyntheticEvent, transfer: DataTransfer): Promise<void> {
-    if (transfer.files.length === 0) return;
+export function Paper({ path, editor, adder }: { path: string; editor: Editor; adder: ImageAdder }) {
+  /** Takes files, and HTML with images from elsewhere, which the editor would drop without a word. */
+  function take(event: SyntheticEvent, transfer: DataTransfer, moveCursor?: () => void): void {
+    // Office programs copy a text together with a picture of it.
+    const isText = transfer.types.includes("text/html") && transfer.getData("text/plain") !== "";
+    const files = isText && event.type === "paste" ? [] : Array.from(transfer.files);
+    const html = new DOMParser().parseFromString(transfer.getData("text/html"), "text/html");
+    if (files.length === 0 && Array.from(html.images).every(({ dataset }) => dataset["note"] === path)) return;
     // The editor then ignores the event, and the browser does not open the file.
     event.preventDefault();
-    setProblem(undefined);
-    if (editor.isEditable) for (const image of Array.from(transfer.files)) await add(image);
+    if (!editor.isEditable) return;
+    moveCursor?.();
+    void (files.length > 0 ? adder.addFiles(files, { isInline: true }) : adder.addHtml(html));
   }
 
   function drop(event: DragEvent): void {
     // An image that is moved within the text is stored already.
-    if (editor.view.dragging !== null || event.dataTransfer.files.length === 0) return;
+    if (editor.view.dragging !== null) return;
     const target = editor.view.posAtCoords({ left: event.clientX, top: event.clientY });
-    if (target !== null) editor.commands.focus(target.pos);
-    void take(event, event.dataTransfer);
+    take(event, event.dataTransfer, () => editor.commands.focus(target?.pos));
   }
 
-  // Office programs copy a text together with a picture of it.
-  const isText = (transfer: DataTransfer) =>
-    transfer.types.includes("text/html") && transfer.getData("text/plain") !== "";
   return (
-    <Files value={files}>
-      {stored !== undefined && <Progress label="Storing" value={stored} />}
-      {problem !== undefined && (
-        <div role="alert" className="banner error">
-          <span>{problem}</span>
-          <button onClick={() => setProblem(undefined)}>Close</button>
-        </div>
-      )}
+    <>
       <EditorContent
         className="paper"
         editor={editor}
-        onPasteCapture={(event) => isText(event.clipboardData) || void take(event, event.clipboardData)}
+        onPasteCapture={(event) => take(event, event.clipboardData)}
         onDropCapture={drop}
       />
-    </Files>
+      <div className="toasts">
+        {adder.progress !== undefined && <Caption icon="image" label="Storing" progress={adder.progress} />}
+        {adder.problem !== undefined && (
+          <div role="alert">
+            <span>{adder.problem}</span>
+            <button title="Close" onClick={adder.dismiss}>
+              <Icon name="close" />
+            </button>
+          </div>
+        )}
+      </div>
+    </>
   );
 }

@@ -1,84 +1,85 @@
-// Offers to recover the changes that the server did not get.
-import type { SupersededContent } from "coppice";
-import { setAsideWrites } from "coppice/collections";
+// The one place for work that the server did not accept: a line above the footer, which opens a list.
 import { useSaveState } from "coppice/react";
-import { supersededDoc } from "coppice/yjs";
 import { type ReactNode, useEffect, useState } from "react";
-import { notes, shares, text } from "../model.ts";
-import { summarize } from "./library.ts";
+import { Icon } from "./icon.tsx";
+import { RefusedCard } from "./refused-card.tsx";
+import { type Refused, discard, findRefused, keepAsNote } from "./refused.ts";
 import type { Workspace } from "./workspace.ts";
 
-interface Offer {
-  readonly workspace: Workspace;
-  readonly state: SupersededContent;
-  readonly discard: () => Promise<unknown>;
-}
+const showModal = (dialog: HTMLDialogElement | null): void => void (dialog?.open === false && dialog.showModal());
 
 export function SetAside({ workspace }: { workspace: Workspace }): ReactNode {
   const { node } = workspace;
   const { setAside, status } = useSaveState(node);
-  const [states, setStates] = useState<readonly SupersededContent[]>([]);
-  const read = async (): Promise<void> => {
-    const listed = await node.superseded();
-    const found = await Promise.all(listed.map(({ id, epoch, serial }) => node.readSuperseded(id, epoch, serial)));
-    setStates(found.filter((state) => state !== undefined));
-  };
+  const [items, setItems] = useState<readonly Refused[]>([]);
+  const [isBusy, setIsBusy] = useState(false);
   // A state gains writes until the server has judged all that were waiting.
-  useEffect(() => void read().catch(console.warn), [setAside, status]);
-  const discard = (...some: SupersededContent[]): Promise<void> =>
-    Promise.all(some.map(({ id, epoch, serial }) => node.removeSuperseded(id, epoch, serial))).then(read);
-  // An image consists of many groups, which share one banner.
-  const images = states.filter(({ id }) => id[0] === "images");
-  const others = states.filter(({ id }) => id[0] !== "images");
+  useEffect(() => {
+    let isCurrent = !isBusy;
+    if (isCurrent) findRefused(node).then((found) => isCurrent && setItems(found), console.warn);
+    return () => void (isCurrent = false);
+  }, [node, setAside, status, isBusy]);
+
+  async function settle(item: Refused, action: Promise<void>): Promise<void> {
+    setIsBusy(true);
+    await action.finally(() => setIsBusy(false));
+    setItems((all) => all.filter((other) => other !== item));
+  }
+
+  return items.length > 0 && <Review workspace={workspace} items={items} isBusy={isBusy} settle={settle} />;
+}
+
+interface ReviewProps {
+  readonly workspace: Workspace;
+  readonly items: readonly Refused[];
+  readonly isBusy: boolean;
+  readonly settle: (item: Refused, action: Promise<void>) => Promise<void>;
+}
+
+function Review({ workspace, items, isBusy, settle }: ReviewProps): ReactNode {
+  const [isOpen, setIsOpen] = useState(false);
+  const [hasFailed, setHasFailed] = useState(false);
+  function show(shown: boolean): void {
+    setIsOpen(shown);
+    setHasFailed(false);
+  }
+  function fail(error: unknown): void {
+    console.warn(error);
+    setHasFailed(true);
+  }
   return (
-    <>
-      {others.map((state) => {
-        const Banner = state.type === text.name ? Note : Rows;
-        const key = `${String(state.id)} ${state.epoch} ${state.serial}`;
-        return <Banner key={key} workspace={workspace} state={state} discard={() => discard(state)} />;
-      })}
-      {images.length > 0 && (
-        <div role="alert" className="banner">
-          <span>The server refused images that you added. They are only on this device.</span>
-          <button onClick={() => void discard(...images)}>Discard images</button>
-        </div>
+    <div className="set-aside">
+      <button onClick={() => show(true)}>
+        <Icon name="notice" />
+        <span role="alert">Changes not accepted</span>
+        <b>Review</b>
+      </button>
+      {isOpen && (
+        <dialog ref={showModal} aria-label="Changes not accepted" onClose={() => show(false)}>
+          <form method="dialog">
+            <h2>Changes not accepted</h2>
+            <button title="Close">
+              <Icon name="close" />
+            </button>
+          </form>
+          {hasFailed ? (
+            <p role="alert">That did not work: the storage may be full. You can still download your work.</p>
+          ) : (
+            <p>They stay on this device until you decide.</p>
+          )}
+          <fieldset disabled={isBusy}>
+            {items.map((item) => (
+              <RefusedCard
+                key={item.key}
+                workspace={workspace}
+                item={item}
+                onKeep={() => void settle(item, keepAsNote(workspace, item)).then(() => show(false), fail)}
+                onDiscard={() => void settle(item, discard(workspace, item)).catch(fail)}
+              />
+            ))}
+          </fieldset>
+        </dialog>
       )}
-    </>
-  );
-}
-
-function Note({ workspace, state, discard }: Offer): ReactNode {
-  const [doc] = useState(() => supersededDoc(state));
-  return (
-    <div role="alert" className="banner">
-      <span>
-        Your last changes to “{summarize(doc).title.slice(0, 60)}” were not accepted: the note was deleted, or you may
-        no longer edit it.
-      </span>
-      <button onClick={() => void workspace.create(doc).then(discard)}>Keep as my note</button>
-      <button onClick={() => void discard()}>Discard</button>
-    </div>
-  );
-}
-
-/** Rows are not written back unseen: an old row of `shares` would grant access again. */
-function Rows({ state, discard }: Offer): ReactNode {
-  const href = `data:application/json,${encodeURIComponent(JSON.stringify(state.value, undefined, 2))}`;
-  const writes = [...setAsideWrites(notes, state), ...setAsideWrites(shares, state)];
-  return (
-    <div role="alert" className="banner">
-      <span>The server lacks some changes to your lists of notes and shares.</span>
-      <ul>
-        {writes.map(({ id, time, keys, reason }) => (
-          <li key={id}>
-            {new Date(time).toLocaleString()}, {keys.map((key) => key.join("/")).join(", ")}: {reason}
-          </li>
-        ))}
-      </ul>
-      <a href={href} download="lists.json">
-        Download this device’s copy
-      </a>
-      <button onClick={() => void discard()}>Discard</button>
     </div>
   );
 }

@@ -13,7 +13,7 @@ export function Share({ workspace: { given, team }, note: { owner, id } }: { wor
   return (
     <>
       <button className="outline" popoverTarget="share">
-        {shared.length === 0 ? "Share" : `Shared with ${shared.length}`}
+        Share{shared.length > 0 && <b title={`Shared with ${shared.length}`}>{shared.length}</b>}
       </button>
       <section id="share" popover="auto">
         <h2>Share this note</h2>

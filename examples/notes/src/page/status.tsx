@@ -3,8 +3,6 @@ import type { BaseNode } from "coppice";
 import { useLogin, useSaveState } from "coppice/react";
 import { useEffect } from "react";
 import { endSession } from "./session.ts";
-import { SetAside } from "./set-aside.tsx";
-import type { Workspace } from "./workspace.ts";
 
 export function SaveStatus({ node }: { node: BaseNode }) {
   const { status, hasUnsent, setAside } = useSaveState(node);
@@ -13,37 +11,37 @@ export function SaveStatus({ node }: { node: BaseNode }) {
     if (status === "saving") addEventListener("beforeunload", askFirst);
     return () => removeEventListener("beforeunload", askFirst);
   }, [status]);
+  let words: string = status;
+  if (status === "offline" && hasUnsent) words = "offline, saved here";
+  // The status leaves out the changes that were set aside.
+  if (status === "saved on the server" && setAside > 0) words = "all else is saved";
   return (
-    <>
-      <span role="status" data-status={status}>
-        {status === "offline" && hasUnsent ? "offline, saved here" : status}
-      </span>
-      {setAside > 0 && <mark>some changes were set aside</mark>}
-    </>
+    <span role="status" data-status={status}>
+      {words}
+    </span>
   );
 }
 
-export function Banners({ workspace }: { workspace: Workspace }) {
-  const { node } = workspace;
+/** What stops the user's work. There is one banner at most, so that a phone has room for the note. */
+export function Banner({ node }: { node: BaseNode }) {
   const { status } = useSaveState(node);
   const login = useLogin(node);
+  if (status === "not saved")
+    return (
+      <div role="alert" className="banner error">
+        <span>
+          <b>This browser cannot save.</b> Free some space, or copy your last changes and reload.
+        </span>
+        <button onClick={() => location.reload()}>Reload</button>
+      </div>
+    );
+  if (login !== "refused" && login !== "expired") return null;
   return (
-    <div className="banners">
-      {status === "not saved" && (
-        <div role="alert" className="banner error">
-          <span>
-            This browser cannot save: its storage is full or was cleared. Copy your last changes, then reload.
-          </span>
-          <button onClick={() => location.reload()}>Reload</button>
-        </div>
-      )}
-      {(login === "refused" || login === "expired") && (
-        <div role="alert" className="banner">
-          <span>Your session has ended. Your changes stay on this device until you sign in.</span>
-          <button onClick={() => void endSession()}>Sign in</button>
-        </div>
-      )}
-      <SetAside workspace={workspace} />
+    <div role="alert" className="banner">
+      <span>
+        <b>Your session has ended.</b> Your changes stay on this device until you sign in.
+      </span>
+      <button onClick={() => void endSession()}>Sign in</button>
     </div>
   );
 }

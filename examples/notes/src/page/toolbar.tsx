@@ -1,38 +1,51 @@
-// The buttons for formatting and undo.
+// The buttons for formatting, undo and images.
 import { type ChainedCommands, type Editor, useEditorState } from "@tiptap/react";
+import { type ChangeEvent, useRef } from "react";
+import { Icon, type IconName } from "./icon.tsx";
+import { IMAGE_TYPES } from "./image-files.ts";
 
-const TOOLS: readonly (readonly [
-  name: string,
-  label: string,
-  icon: string,
-  run: (chain: ChainedCommands) => ChainedCommands,
-])[] = [
-  ["bold", "Bold", "M6 10h5a3 3 0 0 1 0 6H6V4h4a3 3 0 0 1 0 6", (chain) => chain.toggleBold()],
-  ["italic", "Italic", "M9 4h6M5 16h6M12 4 8 16", (chain) => chain.toggleItalic()],
-  ["heading", "Heading", "M5 4v12M15 4v12M5 10h10", (chain) => chain.toggleHeading({ level: 2 })],
-  ["bulletList", "List", "M8 5h9M8 10h9M8 15h9M3 5h1M3 10h1M3 15h1", (chain) => chain.toggleBulletList()],
-  ["blockquote", "Quote", "M4 4v12M9 7h8M9 13h6", (chain) => chain.toggleBlockquote()],
-  ["code", "Code", "m7 6-4 4 4 4M13 6l4 4-4 4", (chain) => chain.toggleCode()],
-  ["undo", "Undo", "M7 4 3 8l4 4M3 8h10a4 4 0 0 1 0 8h-2", (chain) => chain.undo()],
-  ["redo", "Redo", "m13 4 4 4-4 4M17 8H7a4 4 0 0 0 0 8h2", (chain) => chain.redo()],
+const TOOLS: readonly (readonly [name: IconName, label: string, run: (chain: ChainedCommands) => ChainedCommands])[] = [
+  ["bold", "Bold", (chain) => chain.toggleBold()],
+  ["italic", "Italic", (chain) => chain.toggleItalic()],
+  ["heading", "Heading", (chain) => chain.toggleHeading({ level: 2 })],
+  ["bulletList", "List", (chain) => chain.toggleBulletList()],
+  ["blockquote", "Quote", (chain) => chain.toggleBlockquote()],
+  ["code", "Code", (chain) => chain.toggleCode()],
+  ["undo", "Undo", (chain) => chain.undo()],
+  ["redo", "Redo", (chain) => chain.redo()],
 ];
 
-export function Toolbar({ editor }: { editor: Editor }) {
+export function Toolbar({ editor, onImages }: { editor: Editor; onImages: (images: File[]) => void }) {
   const active = useEditorState({ editor, selector: () => TOOLS.map(([name]) => editor.isActive(name)) });
+  const [gallery, camera] = [useRef<HTMLInputElement>(null), useRef<HTMLInputElement>(null)];
+
+  function choose({ target }: ChangeEvent<HTMLInputElement>): void {
+    onImages(Array.from(target.files ?? []));
+    // Otherwise the same file could not be chosen twice.
+    target.value = "";
+  }
+
   return (
     <div role="toolbar">
-      {TOOLS.map(([name, label, icon, run], index) => (
+      {TOOLS.map(([name, label, run], index) => (
         <button
           key={name}
           title={label}
           aria-pressed={active[index] || undefined}
           onClick={() => run(editor.chain().focus()).run()}
         >
-          <svg viewBox="0 0 20 20">
-            <path d={icon} />
-          </svg>
+          <Icon name={name} />
         </button>
       ))}
+      <button title="Add an image" onClick={() => gallery.current?.click()}>
+        <Icon name="image" />
+      </button>
+      {/* A second button, because `capture` hides the gallery, and without it some phones offer no camera. */}
+      <button title="Take a photo" className="camera" onClick={() => camera.current?.click()}>
+        <Icon name="camera" />
+      </button>
+      <input ref={gallery} hidden type="file" accept={IMAGE_TYPES.join()} multiple onChange={choose} />
+      <input ref={camera} hidden type="file" accept="image/*" capture="environment" onChange={choose} />
     </div>
   );
 }

@@ -36,8 +36,8 @@ export function useWorkspace({ name, token }: Session) {
     team,
 
     /** Makes a note, with a copy of `content` if there is some, and shows it. */
-    async create(content?: Doc): Promise<void> {
-      const note = { owner: name, id: crypto.randomUUID() };
+    async create(content?: Doc, id: string = crypto.randomUUID()): Promise<void> {
+      const note = { owner: name, id };
       const doc = new Doc();
       if (content !== undefined) applyUpdate(doc, encodeStateAsUpdate(content));
       doc.getMap("about").set("editedAt", Date.now());
