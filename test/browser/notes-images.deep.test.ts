@@ -253,8 +253,8 @@ describe.skipIf(chromium === undefined)("images in the notes example", { timeout
     await press(bob, "New note");
     await shows(bob, ".is-editor-empty", "");
     await pasteHtml(bob, `${html}<img src="data:,">`);
+    await expect.poll(content(bob, "main [role=alert]")).toContain("Some images could not be copied");
     await expect.poll(() => digests(bob)).toEqual(before);
-    await shows(bob, "main [role=alert]", "Some images could not be copied");
   });
 
   it("a viewer reads, and a user without access does not, also on an open connection", async () => {

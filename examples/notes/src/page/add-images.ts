@@ -2,10 +2,9 @@
 import type { Editor } from "@tiptap/react";
 import type { BaseNode } from "coppice";
 import type { Attachments } from "coppice/attachments";
-import { useAttachments } from "coppice/react";
 import { useState } from "react";
-import { imagesId, noteSchema } from "../model.ts";
-import { IMAGE_BYTES_MAX, IMAGE_TYPES, copyImage } from "./image-files.ts";
+import { noteSchema } from "../model.ts";
+import { IMAGE_BYTES_MAX, IMAGE_TYPES, copyImage, openImages } from "./image-files.ts";
 import { parseJson } from "./image.tsx";
 import type { Summary } from "./library.ts";
 import { TOO_LARGE, explain } from "./problems.ts";
@@ -13,14 +12,18 @@ import { TOO_LARGE, explain } from "./problems.ts";
 export type ImageAdder = ReturnType<typeof useImageAdder>;
 
 export function useImageAdder(node: BaseNode, note: Summary, editor: Editor) {
-  const files = useAttachments(node, imagesId(note), { bytesMax: IMAGE_BYTES_MAX });
   const [progress, setProgress] = useState<number>();
   const [problem, setProblem] = useState<string>();
 
   async function store(name: string, work: (files: Attachments) => Promise<void>): Promise<void> {
-    if (files === undefined) return setProblem("Images cannot be stored at the moment.");
     setProgress(0);
-    await work(files).catch((error: unknown) => setProblem(explain(name, error)));
+    try {
+      // Not those of `useAttachments`, which are missing just after the note has opened.
+      using files = await openImages(node, note);
+      await work(files);
+    } catch (error) {
+      setProblem(explain(name, error));
+    }
     setProgress(undefined);
   }
 
@@ -47,7 +50,6 @@ export function useImageAdder(node: BaseNode, note: Summary, editor: Editor) {
   }
 
   return {
-    files,
     progress,
     problem,
     dismiss: (): void => setProblem(undefined),

@@ -4,10 +4,12 @@ import { CollaborationCaret } from "@tiptap/extension-collaboration-caret";
 import { Placeholder } from "@tiptap/extensions";
 import { Editor } from "@tiptap/react";
 import { StarterKit } from "@tiptap/starter-kit";
-import { useSaveState } from "coppice/react";
+import { useAttachments, useSaveState } from "coppice/react";
 import type { YjsProvider } from "coppice/yjs";
 import { useEffect, useState } from "react";
+import { imagesId } from "../model.ts";
 import { useImageAdder } from "./add-images.ts";
+import { IMAGE_BYTES_MAX } from "./image-files.ts";
 import { imageNode } from "./image.tsx";
 import type { Summary } from "./library.ts";
 import { NoteHeader } from "./note-header.tsx";
@@ -61,6 +63,7 @@ function OpenNote({ workspace, note, provider, editor }: Props & { readonly edit
   const { status, isOnline } = useSaveState(workspace.node);
   const isReader = provider.mode === "read";
   const isEditable = status !== "not saved" && !isReader;
+  const files = useAttachments(workspace.node, imagesId(note), { bytesMax: IMAGE_BYTES_MAX });
   const adder = useImageAdder(workspace.node, note, editor);
   useEffect(() => {
     if (editor.isDestroyed) return;
@@ -72,7 +75,7 @@ function OpenNote({ workspace, note, provider, editor }: Props & { readonly edit
     <Toolbar editor={editor} onImages={(images) => void adder.addFiles(images, { isInline: false })} />
   );
   return (
-    <Files value={{ files: adder.files, isOnline }}>
+    <Files value={{ files, isOnline }}>
       <NoteHeader workspace={workspace} note={note} isReader={isReader} toolbar={toolbar} />
       <Paper path={note.path} editor={editor} adder={adder} />
     </Files>
