@@ -41,9 +41,9 @@ export function sharingCommands(
   selection: Selection,
   print: (line: string) => void,
 ): Commands {
-  const select = (shared: SharedList | undefined): SharedList | undefined => {
-    (shared?.list ?? own).show();
-    return (selection.shared = shared);
+  const select = (shared: SharedList | undefined): void => {
+    print(`You are now working on ${shared?.space.name ?? "your private list"}.`);
+    selection.shared = shared;
   };
   const selected = (): SharedList => {
     if (selection.shared === undefined) throw new Error("This list is private. Type /lists, and choose another.");
@@ -66,8 +66,10 @@ export function sharingCommands(
       ["Private", ...sharing.lists().map(({ space }) => space.name)].forEach((name, index) =>
         print(`  ${index + 1}. ${name}`),
       ),
-    "/list": (number) =>
-      select(pick([{ shared: undefined }, ...sharing.lists().map((shared) => ({ shared }))], number).shared),
+    "/list": (number) => {
+      select(number === "1" ? undefined : pick([undefined, ...sharing.lists()], number));
+      (selection.shared?.list ?? own).show();
+    },
     "/people": () => {
       print(`You share ${selected().space.name} with:`);
       others(selected()).forEach(({ name }, index) => print(`  ${index + 1}. ${name}`));

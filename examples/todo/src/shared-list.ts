@@ -41,6 +41,7 @@ export async function openSharedList(
   ring.subscribe(() => print(`${space.name} uses key ${ring.keys()[0]?.generation}.`));
   const files = await Files.open(space.node, ring, print);
   const list = await openList(space.node, ring, files, print, space.name);
+  list.show();
   let shown = "";
   return {
     space,

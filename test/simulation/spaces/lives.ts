@@ -67,6 +67,21 @@ async function loseAndFind(world: World, device: Device): Promise<void> {
   await holding([remover, device], () => pair(world, remover, device));
 }
 
+/** Each of two devices removes the other while they are apart. Then the owner pairs them again. */
+async function removeEachOther(world: World, device: Device): Promise<void> {
+  const other = siblingOf(world, device);
+  if (other === undefined) return;
+  await holding([device, other], async () => {
+    world.count("mutual unpairing", `${device.name} and ${other.name}`);
+    world.network.sides.set(world.random.pick([device, other]).machine, -2);
+    for (const space of world.spaces) world.membership(space, device.owner).mayHaveEnded = true;
+    await attempt(world, device.program?.devices.remove(other.peer));
+    await attempt(world, other.program?.devices.remove(device.peer));
+    await sleep(world.random.pick([1, 5000]));
+    await pair(world, other, device);
+  });
+}
+
 /** The replacement has the lost device's peer id, or renews it. */
 async function restore(world: World, device: Device): Promise<void> {
   const [disks, { owner, peer }] = [device.copyOfDisks(), device];
@@ -147,6 +162,7 @@ export const FATES: readonly (readonly [number, Action])[] = [
   [3, add],
   [2, lose],
   [1, loseAndFind],
+  [1, removeEachOther],
   [1, restore],
   [1, giveAway],
   [4, restart],

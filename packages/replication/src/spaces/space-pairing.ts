@@ -26,9 +26,9 @@ export class SpacePairing extends DevicePairing {
   override async answer(peer: PeerId, invite: Uint8Array, greeting: Uint8Array): Promise<Uint8Array | undefined> {
     if (invite.length === 0) return (await super.answer(peer, invite, greeting)) ?? this.#refuse(peer, greeting);
     const answer = await super.answer(peer, invite, this.#receive(peer, invite, greeting));
-    if (answer === undefined) return undefined;
-    this.#takeAddresses(peer, greeting);
-    return this.#withAddresses(answer, this.admits(peer) ? this.list() : []);
+    if (answer === undefined || decodeGreeting(answer).isRemoved === true) return answer;
+    this.#takeAddresses(greeting);
+    return this.#withAddresses(answer, this.list());
   }
 
   /** Removes a device with a valid code if it must start over, and returns the greeting that the handshake is to see. */
@@ -63,10 +63,10 @@ export class SpacePairing extends DevicePairing {
     return super.attach({ ...transport, greet });
   }
 
+  /** Also a failed call may have replaced the roll, and the host may have admitted this device. */
   override async join(code: string, options?: JoinOptions): Promise<PairedDevice> {
-    const host = await super.join(code, options);
-    if (this.#lastAnswer !== undefined) this.#takeAddresses(host.peer, this.#lastAnswer);
-    return host;
+    this.#lastAnswer = undefined;
+    return await super.join(code, options).finally(() => this.#lastAnswer && this.#takeAddresses(this.#lastAnswer));
   }
 
   /** A link would bring the addresses too, but either side may be gone before there is one. */
@@ -79,10 +79,14 @@ export class SpacePairing extends DevicePairing {
     return encodeJson({ ...(decodeJson(greeting) as Greeting), peers });
   }
 
-  #takeAddresses(sender: PeerId, greeting: Uint8Array): void {
+  #takeAddresses(greeting: Uint8Array): void {
     const { peers = [] } = decodeJson(greeting) as { readonly peers?: readonly PeerAddresses[] };
-    const members = peers.filter(({ peer }) => this.admits(peer));
-    DevicePairing.devicesOf(this).heard({ peer: sender }, members);
+    const [sender] = peers;
+    if (sender)
+      DevicePairing.devicesOf(this).heard(
+        sender,
+        peers.filter(({ peer }) => this.admits(peer)),
+      );
   }
 }
 
