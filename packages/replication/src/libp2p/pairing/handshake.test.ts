@@ -265,6 +265,24 @@ test.for([0, -3e10, 3e10])("nor does one that it never announced, with its clock
   expect(all.map((peer) => world.view(peer))).toEqual([all, all, all]);
 });
 
+test("a return does not expel a device that has returned since the removal", async () => {
+  const { world, laptop, phone, tablet } = await three();
+  // This one first hears of the tablet from the phone.
+  const watch = await world.add();
+  await world.pair(phone, watch);
+  await world.settle();
+  await world.remove(laptop, tablet);
+  await world.meet(laptop, watch);
+  await world.remove(laptop, phone);
+  await world.meet(laptop, watch);
+  await world.pair(laptop, tablet);
+  await world.meet(laptop, watch);
+  await world.pair(laptop, phone);
+  await world.meet(laptop, watch);
+  await world.settle();
+  expect(world.view(laptop)).toEqual([laptop, phone, tablet, watch].toSorted());
+});
+
 test("a rename does not undo a concurrent removal, and outlasts the return", async () => {
   const { world, laptop, phone, tablet } = await three();
   await world.remove(laptop, phone);
