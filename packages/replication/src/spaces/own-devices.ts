@@ -45,18 +45,18 @@ export interface OwnDevicesEnvironment {
   readonly spaces: ReadonlyMap<string, OpenSpace>;
   /** Whether a space is being opened, entered, left or erased, or has failed to open. */
   isBusy(id: string): boolean;
-  join(code: string): Promise<unknown>;
+  join(code: string): Promise<{ readonly id: string }>;
   report(error: unknown): void;
 }
 
-/** The pause between two requests for the code of one space. */
-const WANT_MS = 10_000;
+/** The pauses before the next request for the code of one space. */
+const PAUSE_MS = { asked: 10_000, entered: 1000 };
 const CODE_MS = 60_000;
 
 export class OwnDevices {
   readonly #environment: OwnDevicesEnvironment;
   readonly #links = new WeakMap<Link, { readonly heard: Map<string, Told>; readonly sent: Map<string, string> }>();
-  readonly #wantedAt = new Map<string, number>();
+  readonly #nextWantAt = new Map<string, number>();
 
   constructor(environment: OwnDevicesEnvironment) {
     this.#environment = environment;
@@ -86,7 +86,8 @@ export class OwnDevices {
     const [{ hello, told, want, code }, { heard, sent }] = [decodeJson(bytes) as Message, this.#exchangeOn(link)];
     if (hello) sent.clear();
     if (want !== undefined) this.#answer(link, want).catch(report);
-    if (code !== undefined) join(code).catch(report);
+    if (code !== undefined)
+      join(code).then(({ id }) => this.#nextWantAt.set(id, performance.now() + PAUSE_MS.entered), report);
     if (told === undefined) return;
     heard.set(told.id, { ...told, left: [...told.left] });
     const space = spaces.get(told.id);
@@ -152,8 +153,8 @@ export class OwnDevices {
   }
 
   #want(link: Link, id: string, isOut: boolean, passes?: string): void {
-    if (performance.now() - (this.#wantedAt.get(id) ?? -Infinity) < WANT_MS) return;
-    this.#wantedAt.set(id, performance.now());
+    if (performance.now() < (this.#nextWantAt.get(id) ?? 0)) return;
+    this.#nextWantAt.set(id, performance.now() + PAUSE_MS.asked);
     this.#send(link, { want: { id, isOut, passes } });
   }
 

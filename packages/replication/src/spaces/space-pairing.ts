@@ -20,6 +20,7 @@ const ADDRESSES_MAX = 4;
 
 export class SpacePairing extends DevicePairing {
   override readonly advice: string = "to let its owner into the space, call the space's `invite`";
+  #isJoining = false;
   /** The last answer to an invite. */
   #lastAnswer: Uint8Array | undefined;
 
@@ -57,6 +58,8 @@ export class SpacePairing extends DevicePairing {
 
   override attach(transport: AdmittingTransport): Promise<Attachment> {
     const greet: AdmittingTransport["greet"] = async (invitation, greeting, signal) => {
+      // In the middle of a return, this device has no voucher yet. A refusal would count as a new removal.
+      if (invitation.invite.length === 0 && this.#isJoining) return undefined;
       if (invitation.invite.length === 0) return await transport.greet?.(invitation, greeting, signal);
       return (this.#lastAnswer = await transport.greet?.(invitation, this.#withAddresses(greeting, []), signal));
     };
@@ -65,8 +68,11 @@ export class SpacePairing extends DevicePairing {
 
   /** Also a failed call may have replaced the roll, and the host may have admitted this device. */
   override async join(code: string, options?: JoinOptions): Promise<PairedDevice> {
-    this.#lastAnswer = undefined;
-    return await super.join(code, options).finally(() => this.#lastAnswer && this.#takeAddresses(this.#lastAnswer));
+    [this.#isJoining, this.#lastAnswer] = [true, undefined];
+    return await super.join(code, options).finally(() => {
+      this.#isJoining = false;
+      if (this.#lastAnswer !== undefined) this.#takeAddresses(this.#lastAnswer);
+    });
   }
 
   /** A link would bring the addresses too, but either side may be gone before there is one. */
