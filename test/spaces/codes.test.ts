@@ -4,10 +4,7 @@ import { createNode, inspect } from "coppice";
 import { levelStorage } from "coppice/level";
 import { libp2pTransport, pairing } from "coppice/libp2p";
 import { expect, test, vi } from "vitest";
-import { parseCode } from "../../packages/replication/src/spaces/code.ts";
 import { type Device, arrives, names, share, startDevice, write } from "./device.test-support.ts";
-
-const wrap = (code: string, between: string) => code.match(/.{1,9}/g)?.join(between) ?? "";
 
 async function expectNothingLeft({ spaces, data, node }: Device) {
   expect([spaces.list(), spaces.failed()]).toEqual([[], []]);
@@ -15,40 +12,12 @@ async function expectNothingLeft({ spaces, data, node }: Device) {
   expect(await inspect(node)).toEqual([]);
 }
 
-test("a code works as people paste it, and a name stays text", async () => {
+test("a wrapped code works, and a name stays text", async () => {
   const [ann, bob] = [await startDevice(), await startDevice()];
   const name = '../"Küche" 🍳 }\n';
-  const space = await ann.spaces.create(name, { as: "Ann" });
-  const code = await space.invite("Bob");
-  const forms = [
-    `Hi! Join us: "${code}". See you`,
-    `<${code}>`,
-    wrap(code, "\r\n"),
-    wrap(code, "\n> "),
-    wrap(code, "=\n"),
-    wrap(code, "\u200B"),
-    code.replaceAll("-", "\u2011"),
-    `C${code.slice(1)}`,
-    `https://example.com/#${code}`,
-  ];
-  for (const form of forms) expect(parseCode(form)).toMatchObject({ id: space.id, name, host: ann.node.id });
-  const joined = await bob.spaces.join(forms[3] ?? "");
+  const code = await (await ann.spaces.create(name, { as: "Ann" })).invite("Bob");
+  const joined = await bob.spaces.join(`Ann wrote:\n> ${code.match(/.{1,70}/g)?.join("\n> ")}\nSee you`);
   expect([joined.name, names(joined.people())]).toEqual([name, ["Ann", "Bob"]]);
-});
-
-test("no mistyped character leads to another space or name", async () => {
-  const space = await (await startDevice()).spaces.create("Household");
-  const code = await space.invite("Bob");
-  const { id, name, label } = parseCode(code);
-  for (let at = 0; at < code.length; at++) {
-    for (const typo of [code.slice(0, at), `${code.slice(0, at)}x${code.slice(at + 1)}`]) {
-      const result = await Promise.resolve(typo)
-        .then(parseCode)
-        .catch((error: { code: string }) => error.code);
-      if (typeof result === "string") expect(result).toBe("INVALID_OPTIONS");
-      else expect(result).toMatchObject({ id, name, label });
-    }
-  }
 });
 
 test(

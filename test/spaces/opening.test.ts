@@ -2,7 +2,6 @@ import { createNode } from "coppice";
 import { libp2pTransport, pairing } from "coppice/libp2p";
 import { openSpaces } from "coppice/spaces";
 import { expect, test } from "vitest";
-import type { OpenSpace } from "../../packages/replication/src/spaces/space.ts";
 import { startDevice } from "./device.test-support.ts";
 
 const inMemory = () => ({});
@@ -44,7 +43,8 @@ test("a space has at most 50 people, and only a space that was left is erased", 
   spaces.subscribe(() => changes++);
   const space = await spaces.create("Choir");
   await expect.poll(() => changes).toBe(1);
-  const { roll } = space as OpenSpace;
+  // Fifty real devices would take long.
+  const { roll } = space as unknown as { roll: { decide(peer: string, isRemoved: boolean, label: string): void } };
   for (let count = 1; count < 49; count++) roll.decide(`peer${count}`, false, String(count).padStart(16, "0"));
   await space.invite("Last");
   roll.decide("peer49", false, "f".repeat(16));

@@ -23,10 +23,7 @@ export async function pair(world: World, host: Device, guest: Device): Promise<v
   for (let tries = 0; tries < 5; tries++) {
     for (const device of [host, guest]) world.network.sides.delete(device.machine);
     host.isFull = guest.isFull = false;
-    const code = await attempt(
-      world,
-      host.program?.devices.invite({ label: world.privacy.secret(new Set([host.owner])) }),
-    );
+    const code = await attempt(world, host.program?.devices.invite({ label: world.privacy.label(host.owner) }));
     if (code !== undefined && (await attempt(world, guest.program?.devices.join(code))) !== undefined)
       return world.count("pair", `${guest.name} with ${host.name}`);
     await sleep(3000);

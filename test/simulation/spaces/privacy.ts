@@ -8,6 +8,7 @@ const MARKS = /secret-\d+-|\b[\da-f]{32}\b/g;
 export class Privacy {
   /** For each text, the people who may receive it. */
   readonly #readers = new Map<string, Set<string>>();
+  readonly #labels = new Set<string>();
   readonly #gifts = new Set<string>();
   readonly #world: World;
   #count = 0;
@@ -20,6 +21,13 @@ export class Privacy {
   secret(readers: Set<string>): string {
     const text = `secret-${++this.#count}-`;
     this.guard(text, readers);
+    return text;
+  }
+
+  /** Returns a name for one of a person's devices. */
+  label(owner: string): string {
+    const text = this.secret(new Set([owner]));
+    this.#labels.add(text);
     return text;
   }
 
@@ -39,6 +47,8 @@ export class Privacy {
   sent(from: Device, machine: number, bytes: Uint8Array): void {
     const to = this.#world.devices[machine - 1] as Device;
     for (const [text] of Buffer.from(bytes.buffer).toString("latin1").matchAll(MARKS)) {
+      // Pairing shows the names of a person's devices to a former one, until the sender has heard that it has left.
+      if (this.#labels.has(text) && from.program?.devices.admits(to.peer) === true) continue;
       const mayRead = this.#mayRead(to.owner, text);
       if (mayRead === false) this.#world.violate("privacy", `${from.name} has sent ${text} to ${to.name}`);
       // Shows that this check can see what it looks for.

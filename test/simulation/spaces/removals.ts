@@ -12,7 +12,7 @@ interface Ban {
 export async function keysOf(space: Inside | undefined): Promise<string[]> {
   const list = await space?.node.open("list", MAP).catch(() => undefined);
   const keys = Object.keys(list?.value() ?? {}).toSorted();
-  await list?.close();
+  list?.close();
   return keys;
 }
 

@@ -87,12 +87,9 @@ export class SpacePairing extends DevicePairing {
 
   #takeAddresses(greeting: Uint8Array): void {
     const { peers = [] } = decodeJson(greeting) as { readonly peers?: readonly PeerAddresses[] };
-    const [sender] = peers;
-    if (sender)
-      DevicePairing.devicesOf(this).heard(
-        sender,
-        peers.filter(({ peer }) => this.admits(peer)),
-      );
+    const members = peers.filter(({ peer }) => this.admits(peer));
+    // The first is the sender, unless that has just left.
+    if (members[0] !== undefined) DevicePairing.devicesOf(this).heard(members[0], members);
   }
 }
 
