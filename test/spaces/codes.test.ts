@@ -2,7 +2,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { createNode, inspect } from "coppice";
 import { levelStorage } from "coppice/level";
-import { libp2pTransport, pairing } from "coppice/libp2p";
+import { createNetworkKey, libp2pTransport, pairing } from "coppice/libp2p";
 import { expect, test, vi } from "vitest";
 import { type Device, arrives, names, share, startDevice, write } from "./device.test-support.ts";
 
@@ -49,8 +49,8 @@ test(
       });
       await expectNothingLeft(cem);
     }
-    await expect(cem.devices.join(expired)).rejects.toMatchObject({ code: "INVALID_OPTIONS" });
-    await expect(ann.spaces.join(expired)).rejects.toThrow("enter the code on the other device");
+    await expect(cem.devices.join(expired)).rejects.toThrow("the code of a space");
+    await expect(ann.spaces.join(expired)).rejects.toThrow("give it to the other person");
     await expect(cem.spaces.join(expired, { signal: AbortSignal.abort(new Error("stop")) })).rejects.toThrow("stop");
     const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 2 * 86_400_000);
     await expect(cem.spaces.join(expired).finally(() => clock.mockRestore())).rejects.toMatchObject({
@@ -90,4 +90,13 @@ test("the code of a removed person does not bring that person back", { tags: "de
 
   await Promise.all([ann.node.close(), bob.node.close()]);
   expect((await startDevice({ data: bob.data })).spaces.list().map(({ state }) => state)).toEqual(["removed"]);
+});
+
+test("a code does not contain the network key, and names a different one as the cause", async () => {
+  const networkKey = createNetworkKey();
+  const [ann, bob, cem] = [await startDevice({ networkKey }), await startDevice({ networkKey }), await startDevice()];
+  const code = await (await ann.spaces.create("Household")).invite("Bob");
+  expect(Buffer.from(code.split(".")[1] ?? "", "base64url").toString()).not.toContain('"key"');
+  await expect(cem.spaces.join(code)).rejects.toThrow("another network key");
+  expect((await bob.spaces.join(code)).state).toBe("member");
 });

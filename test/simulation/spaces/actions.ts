@@ -135,14 +135,17 @@ export async function leave(
 ): Promise<void> {
   if (space === undefined) return;
   const ended = ending(world, space, device.owner);
+  world.membership(space, device.owner).mayHaveLeft = true;
   world.count("leave", `${space.id} on ${device.name}`);
   if ((await attempt(world, device.space(space.id)?.leave())) !== undefined) ended(device, true);
 }
 
-async function erase(world: World, device: Device): Promise<void> {
-  const space = sharedOf(world, device, "left");
+export async function erase(world: World, device: Device): Promise<void> {
+  const space = sharedOf(world, device, "removed") ?? sharedOf(world, device, "left");
   if (space === undefined) return;
   world.count("erase", `${space.id} on ${device.name}`);
+  // This is no decision of the person, so its other devices must stay members.
+  await attempt(world, device.space(space.id)?.leave());
   await attempt(world, device.program?.spaces.erase(space.id));
 }
 
@@ -154,5 +157,5 @@ export const CALLS: readonly (readonly [number, Action])[] = [
   [2, writeOwn],
   [3, remove],
   [1, leave],
-  [1, erase],
+  [2, erase],
 ];

@@ -108,7 +108,7 @@ async function disagreement(world: World, { id }: Shared): Promise<Problem> {
 function brokenDecision(world: World, space: Shared): Problem {
   const { id } = space;
   const members = current(world).flatMap((device) => (device.space(id)?.state === "member" ? [device] : []));
-  for (const [person, { endedOn, hasLeft, mayHaveEnded }] of space.memberships) {
+  for (const [person, { endedOn, hasLeft, mayHaveEnded, mayHaveLeft }] of space.memberships) {
     const devices = world.devicesOf(person);
     const stays = endedOn !== undefined && !endedOn.isLost;
     if (stays && hasLeft === true && endedOn.owner === person && members.some(({ owner }) => owner === person))
@@ -123,6 +123,8 @@ function brokenDecision(world: World, space: Shared): Problem {
         .some(({ name }) => name === person) === true
     )
       return ["removal", `${person} is back in ${id} on ${endedOn.name}`];
+    if (!mayHaveLeft && devices.some((device) => device.space(id)?.record.left.length !== 0 && device.space(id)))
+      return ["leaving", `${person} has left ${id} without deciding so`];
     const isRefused = devices.some(
       (device) => device.space(id)?.state === "removed" && lists(device.space(id), device),
     );

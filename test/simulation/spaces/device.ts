@@ -22,6 +22,7 @@ const { parseAnyAddress } = await internal<{ parseAnyAddress: unknown }>("replic
 
 /** What the oracles read of a space beside its interface. */
 export interface Inside extends Space {
+  readonly record: { readonly left: readonly string[] };
   readonly roll: {
     readonly own?: { readonly key?: string };
     entries(): readonly { readonly peer: string; readonly isRemoved: boolean; readonly label: string }[];

@@ -1,6 +1,6 @@
 // What happens to devices: they are added, lost, found, restored, given away, stopped and cut off.
 import { sleep } from "../fleet/virtual-time.ts";
-import { type Action, attempt } from "./actions.ts";
+import { type Action, attempt, erase } from "./actions.ts";
 import { Device } from "./device.ts";
 import { PEOPLE, type World } from "./world.ts";
 
@@ -61,7 +61,10 @@ async function loseAndFind(world: World, device: Device): Promise<void> {
   world.removals.lift(device);
   device.isLost = false;
   world.count("find", device.name);
-  await holding([remover, device], () => pair(world, remover, device));
+  await holding([remover, device], async () => {
+    if (world.random.chance(0.4)) await erase(world, device);
+    await pair(world, remover, device);
+  });
 }
 
 /** Each of two devices removes the other while they are apart. Then the owner pairs them again. */
@@ -119,6 +122,7 @@ async function giveAway(world: World, device: Device): Promise<void> {
       // Its copy has writes that the new owner may not get from others.
       if (device.space(space.id) !== undefined) world.removals.lift(to, space);
       world.membership(space, device.owner).mayHaveEnded = true;
+      world.membership(space, to).mayHaveLeft = true;
     }
     world.forgetWrites(device);
     device.owner = to;

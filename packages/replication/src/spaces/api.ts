@@ -75,7 +75,10 @@ export interface Space {
   excluded(): Person[];
   /** Removes all devices of another person, by its `id`. Returns false if it is in neither list. */
   remove(person: string): Promise<boolean>;
-  /** Leaves with all own devices, which keep their copies. Returns false if no other person's device has confirmed it. */
+  /**
+   * Leaves with all own devices, which keep their copies. In the state `removed`, only this device leaves. Returns false if no other
+   * person's device has confirmed it.
+   */
   leave(): Promise<boolean>;
   /** Exchanges messages with single devices of the members; see `directMessages`. */
   messages(receive: (peer: PeerId, message: Uint8Array) => void): DirectMessages;
@@ -83,6 +86,7 @@ export interface Space {
 
 /** A person in a space. */
 export interface Person {
+  /** It changes when the person uses another code. */
   readonly id: string;
   /** The name that was given to `invite`, or to `create` as `as`. */
   readonly name: string;

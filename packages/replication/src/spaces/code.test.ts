@@ -1,11 +1,10 @@
 import { expect, test } from "vitest";
-import { formatInvite } from "../libp2p/pairing/invite-text.ts";
-import { codeOf, domainsOf, parseCode } from "./code.ts";
+import { formatCode, parseCode } from "./code.ts";
 import { newLabel } from "./label.ts";
 
 const fields = { id: "0123456789abcdef".repeat(2), name: "Küche ~~~ 🍳", label: newLabel("Bob") };
 const reach = { addresses: ["/ip4/127.0.0.1/tcp/1/p2p/host"], networkKey: undefined, expiresAt: 1000 };
-const code = codeOf(formatInvite({ ...reach, code: new Uint8Array(38), domains: domainsOf(fields) }));
+const code = formatCode({ ...reach, code: new Uint8Array(38), domains: undefined }, { ...fields, network: "?" });
 const wrap = (between: string) => code.match(/.{1,9}/g)?.join(between) ?? "";
 
 test.for([
@@ -22,17 +21,17 @@ test.for([
   expect(parseCode(form)).toMatchObject({ ...fields, host: "host" });
 });
 
-test("no missing or mistyped character leads to another space or name", () => {
+test("no missing or mistyped character leads to another space, name or host", () => {
   const outcomes = new Set<string>();
   for (let at = 0; at < code.length; at++) {
     for (const typo of [code.slice(0, at), `${code.slice(0, at)}x${code.slice(at + 1)}`]) {
       try {
-        const { id, name, label } = parseCode(typo);
-        outcomes.add(JSON.stringify({ id, name, label }));
+        const { id, name, label, host } = parseCode(typo);
+        outcomes.add(JSON.stringify({ id, name, label, host }));
       } catch (error) {
         outcomes.add((error as { code: string }).code);
       }
     }
   }
-  expect(outcomes).toEqual(new Set(["INVALID_OPTIONS", JSON.stringify(fields)]));
+  expect(outcomes).toEqual(new Set(["INVALID_OPTIONS", JSON.stringify({ ...fields, host: "host" })]));
 });

@@ -1,35 +1,56 @@
 /**
- * The code of a space is an invite (invite-text.ts) with a prefix of its own, so that it never pairs two people's devices. In place
- * of domains it has the space's id, its name as JSON, the label for the device that joins, and a checksum of these three.
+ * The code of a space is an invite (invite-text.ts) with a prefix of its own, so that it never pairs two people's devices. It omits
+ * the network key. In place of domains it has the fields of `Contents`, with the name as JSON, and a checksum of the whole.
  */
 import { bytesToHex, encodeJson, sha256 } from "../bytes.ts";
-import { type Invite, parseInvite, unwrapped } from "../libp2p/pairing/invite-text.ts";
+import { ReplicationError } from "../error.ts";
+import type { AdmittingTransport } from "../libp2p/admission-types.ts";
+import { type Invite, formatInvite, parseInvite, unwrapped } from "../libp2p/pairing/invite-text.ts";
 import { invalid } from "../option-checks.ts";
 import type { PeerId } from "../transport.ts";
 
 const INVITE = "coppice-invite-1.";
 const PREFIX = "coppice-space-1.";
+/** The network of a lent libp2p node. */
+const UNKNOWN = "?";
 
-export interface Code {
+interface Contents {
   readonly id: string;
   readonly name: string;
+  /** For the device that joins. */
   readonly label: string;
+  /** A result of `networkOf`. */
+  readonly network: string;
+}
+
+export interface Code extends Contents {
   /** For the methods of the space's pairing. */
   readonly invite: string;
   readonly host: PeerId;
 }
 
-export function domainsOf({ id, name, label }: Pick<Code, "id" | "name" | "label">): string[] {
-  const fields = [id, JSON.stringify(name), label];
-  return [...fields, checksumOf(fields)];
+function hashOf(value: unknown): string {
+  return bytesToHex(sha256(encodeJson(value))).slice(0, 8);
 }
 
-function checksumOf(fields: readonly string[]): string {
-  return bytesToHex(sha256(encodeJson(fields))).slice(0, 8);
+function checksumOf({ addresses, code, expiresAt }: Invite, fields: readonly string[]): string {
+  return hashOf([addresses, bytesToHex(code), Math.floor(expiresAt / 1000), fields]);
 }
 
-export function codeOf(invite: string): string {
-  return PREFIX + invite.slice(INVITE.length);
+/** Tells two network keys apart without revealing them. */
+export function networkOf({ isLent, networkKey }: Pick<AdmittingTransport, "isLent" | "networkKey">): string {
+  return isLent ? UNKNOWN : hashOf(networkKey ?? "");
+}
+
+export function checkNetwork({ network }: Code, own: string): void {
+  if (network === own || network === UNKNOWN || own === UNKNOWN) return;
+  throw invalid("the device of this code has another network key; give all transports the same `networkKey`, or none");
+}
+
+export function formatCode(invite: Invite, { id, name, label, network }: Contents): string {
+  const fields = [id, JSON.stringify(name), label, network];
+  const domains = [...fields, checksumOf(invite, fields)];
+  return PREFIX + formatInvite({ ...invite, domains, networkKey: undefined }).slice(INVITE.length);
 }
 
 /** Throws `INVALID_OPTIONS`. */
@@ -39,19 +60,17 @@ export function parseCode(code: string): Code {
   if (start < 0 && text.toLowerCase().includes(INVITE))
     throw invalid("this code pairs the devices of one person, and is for no space; ask for a code of the space");
   const invite = start < 0 ? "" : INVITE + text.slice(start + PREFIX.length);
-  const { domains = [], addresses = [] } = inviteIn(invite);
-  const [id = "", name = "", label = "", checksum] = domains;
-  // The id becomes part of a path.
-  if (checksum !== checksumOf([id, name, label]) || !/^[\da-f]{32}$/.test(id) || !/^".*"$/s.test(name))
-    throw invalid(`this code is incomplete or mistyped; copy the whole code, which begins with ${PREFIX}`);
-  return { id, name: String(JSON.parse(name)), label, invite, host: addresses[0]?.split("/").at(-1) ?? "" };
-}
-
-/** The error of `parseInvite` would name the wrong prefix. */
-function inviteIn(text: string): Partial<Invite> {
+  let cause: unknown;
   try {
-    return parseInvite(text);
-  } catch {
-    return {};
+    const parsed = parseInvite(invite);
+    const [id = "", name = "", label = "", network = "", checksum] = parsed.domains ?? [];
+    const host = parsed.addresses[0]?.split("/").at(-1) ?? "";
+    // The id becomes part of a path.
+    if (checksum === checksumOf(parsed, [id, name, label, network]) && /^[\da-f]{32}$/.test(id))
+      return { id, name: String(JSON.parse(name)), label, network, invite, host };
+  } catch (error) {
+    cause = error;
   }
+  const message = `this code is incomplete or mistyped; copy the whole code, which begins with ${PREFIX}`;
+  throw new ReplicationError("INVALID_OPTIONS", message, { cause });
 }

@@ -6,9 +6,8 @@
 import { decodeJson, encodeJson } from "../bytes.ts";
 import type { Tenancy } from "../libp2p/host.ts";
 import type { Devices } from "../libp2p/pairing/devices.ts";
-import { formatInvite } from "../libp2p/pairing/invite-text.ts";
 import type { Link, PeerId } from "../transport.ts";
-import { codeOf, domainsOf } from "./code.ts";
+import { formatCode, networkOf } from "./code.ts";
 import { lifeOf, parseLabel, relabel } from "./label.ts";
 import type { SpaceRecord } from "./records.ts";
 import { dismiss } from "./space-pairing.ts";
@@ -171,7 +170,7 @@ export class OwnDevices {
     const { code } = await space.devices.store.invite(label, Date.now() + CODE_MS);
     // The two have a connection, so neither needs an address. The other's clock may be wrong, so only this one enforces the expiry.
     const reach = { addresses: [`/p2p/${space.roll.self}`], expiresAt: 8e15, networkKey: undefined };
-    const domains = domainsOf({ ...space.record, label });
-    this.#send(link, { code: codeOf(formatInvite({ ...reach, code, domains, isAnswered: true })) });
+    const contents = { ...space.record, label, network: networkOf(home.transport) };
+    this.#send(link, { code: formatCode({ ...reach, code, domains: undefined, isAnswered: true }, contents) });
   }
 }

@@ -31,3 +31,10 @@ export function excludedOf(entries: readonly Entry[], me: string): Person[] {
   };
   return peopleOf(entries.filter(isExcluded), me);
 }
+
+/** The admitted devices of the people who were removed or have left. The remover may not have known them as that person's. */
+export function survivorsOf(entries: readonly Entry[], me: string): Entry[] {
+  const labels = entries.flatMap(({ isRemoved, label }) => (isRemoved ? parseLabel(label) : []));
+  const ended = new Set(labels.flatMap(({ person, end }) => (end === End.person && person !== me ? person : [])));
+  return entries.filter(({ isRemoved, label }) => !isRemoved && ended.has(parseLabel(label).person));
+}

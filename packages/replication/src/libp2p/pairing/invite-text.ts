@@ -91,7 +91,8 @@ function fieldsOf(text: string): Record<string, unknown> {
       cause = error;
     }
   }
-  throw invalidInvite(cause);
+  if (!text.includes("coppice-space-1.")) throw invalidInvite(cause);
+  throw new ReplicationError("INVALID_OPTIONS", "this is the code of a space; pass it to the `join` of openSpaces");
 }
 
 /** A text without the characters that no code has. */
