@@ -45,6 +45,8 @@ export class SpacePairing extends DevicePairing {
       dismiss(roll, [known ?? own]);
       store.extend(invite, peer);
     }
+    // The admission reaches the members ahead of the device's own label, and must already overrule their renames of the former one.
+    roll.amend(peer, { renames: Math.max(roll.get(peer)?.renames ?? 1, (own.renames ?? 0) - 2) });
     return encodeJson({ ...told, roll: withoutRemoval });
   }
 
