@@ -80,6 +80,14 @@ async function disagreement(world: World, { id }: Shared): Promise<Problem> {
       const isSibling = other.owner === one.owner;
       if (isSibling && (theirs?.state !== "member" || !lists(own, other))) return ["own devices", `${about} are apart`];
       if (theirs?.state !== "member" || !lists(own, other)) continue;
+      // It knows only the lost copy of a restored device, and no address of the replacement.
+      const isTwin = world.devices.some(({ isLost, peer }) => isLost && peer === other.peer);
+      if (
+        isTwin &&
+        !lists(theirs, one) &&
+        world.devicesOf(other.owner).every((its) => its === other || !lists(own, its))
+      )
+        continue;
       if (!lists(theirs, one)) return ["silence", `${about}: the second refuses the first, which is not aware of it`];
       if (peopleText(own) !== peopleText(theirs)) return ["convergence", `${about} list different people`];
       if (String(await keysOf(own)) !== String(await keysOf(theirs)))
@@ -88,11 +96,12 @@ async function disagreement(world: World, { id }: Shared): Promise<Problem> {
     const mine = own.people().find(({ isMe }) => isMe)?.devices ?? [];
     const expected = world.devicesOf(one.owner).map(({ peer }) => peer);
     const lost = world.devices.find(
-      ({ owner, isLost, peer }) =>
-        owner === one.owner &&
-        isLost &&
-        current(world).every((other) => other.peer !== peer) &&
-        peersOf(own).includes(peer),
+      (device) =>
+        device.owner === one.owner &&
+        current(world).every((other) => other.peer !== device.peer) &&
+        // After a leave that nobody has confirmed, a device is still listed, but links with nobody.
+        device.space(id)?.state !== "left" &&
+        lists(own, device),
     );
     if (lost !== undefined) return ["removal", `${one.name} lists the lost ${lost.name} in ${id}`];
     if (!expected.every((peer) => mine.includes(peer))) return ["identity", `${one.owner} is two people in ${id}`];

@@ -26,9 +26,14 @@ export class SpacePairing extends DevicePairing {
 
   override async answer(peer: PeerId, invite: Uint8Array, greeting: Uint8Array): Promise<Uint8Array | undefined> {
     if (invite.length === 0) return (await super.answer(peer, invite, greeting)) ?? this.#refuse(peer, greeting);
-    const answer = await super.answer(peer, invite, this.#receive(peer, invite, greeting));
+    const { store } = DevicePairing.devicesOf(this);
+    const isValid = store.isValid(invite, peer);
+    // So the members get the addresses together with the admission.
+    const stop = store.roll.onChange(() => isValid && this.#takeAddresses(greeting));
+    const answer = await super
+      .answer(peer, invite, isValid ? this.#receive(peer, invite, greeting) : greeting)
+      .finally(stop);
     if (answer === undefined || decodeGreeting(answer).isRemoved === true) return answer;
-    this.#takeAddresses(greeting);
     return this.#withAddresses(answer, this.list());
   }
 
@@ -36,7 +41,7 @@ export class SpacePairing extends DevicePairing {
   #receive(peer: PeerId, invite: Uint8Array, greeting: Uint8Array): Uint8Array {
     const [{ store }, told] = [DevicePairing.devicesOf(this), decodeGreeting(greeting)];
     const [{ roll }, own] = [store, ownEntryIn(told, peer)];
-    if (own === undefined || !store.isValid(invite, peer)) return greeting;
+    if (own === undefined) return greeting;
     const known = roll.get(peer);
     // Otherwise the host might be the one to start over, which would undo its removals of other people.
     const withoutRemoval = told.roll.filter((entry) => entry.peer !== roll.self || !entry.isRemoved);
@@ -60,10 +65,13 @@ export class SpacePairing extends DevicePairing {
 
   override attach(transport: AdmittingTransport): Promise<Attachment> {
     const greet: AdmittingTransport["greet"] = async (invitation, greeting, signal) => {
+      if (invitation.invite.length > 0)
+        return (this.#lastAnswer = await transport.greet?.(invitation, this.#withAddresses(greeting, []), signal));
       // In the middle of a return, this device has no voucher yet. A refusal would count as a new removal.
-      if (invitation.invite.length === 0 && this.#isJoining) return undefined;
-      if (invitation.invite.length === 0) return await transport.greet?.(invitation, greeting, signal);
-      return (this.#lastAnswer = await transport.greet?.(invitation, this.#withAddresses(greeting, []), signal));
+      const answer = this.#isJoining ? undefined : await transport.greet?.(invitation, greeting, signal);
+      // If that peer is linked, the refusal is outdated, or comes from a lost copy of it.
+      const isLinked = transport.links().some(({ peer }) => invitation.addresses[0]?.endsWith(`/${peer}`));
+      return isLinked ? undefined : answer;
     };
     return super.attach({ ...transport, greet });
   }

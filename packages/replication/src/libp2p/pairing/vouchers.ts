@@ -61,8 +61,18 @@ export async function takeVouched(roll: AdmissionRoll, stranger: string, told: r
     if (signer.isRemoved || signer.key === undefined) continue;
     for (const voucher of shown.get(signer.peer)?.vouchers ?? []) {
       const [peer = "", at, key, signature = ""] = voucher.split(" ");
-      const { removals, lock } = shown.get(peer) ?? {};
-      const entry = { peer, at: Number(at), isRemoved: false, label: "", inviter: signer.peer, key, removals, lock };
+      const { removals, lock, label = "", renames } = shown.get(peer) ?? {};
+      const entry = {
+        peer,
+        at: Number(at),
+        isRemoved: false,
+        inviter: signer.peer,
+        key,
+        removals,
+        lock,
+        label,
+        renames,
+      };
       if (reached.has(peer + key) || !Number.isSafeInteger(entry.at) || entry.at < 1 || !isCurrent(entry)) continue;
       if (++checks > CHECKS_MAX) return;
       if (!(await isSigned(`${peer} ${at} ${key}`, signature, signer.key).catch(() => false))) continue;
