@@ -3,7 +3,7 @@ import type { Device } from "./device.ts";
 import type { World } from "./world.ts";
 
 /** Secrets, and the ids of spaces. */
-const MARKS = /secret-\d+-|\b[\da-f]{32}\b/g;
+const MARKS = /secret-\d+-|[\da-f]{32}/g;
 
 export class Privacy {
   /** For each text, the people who may receive it. */
@@ -49,7 +49,9 @@ export class Privacy {
     for (const [text] of Buffer.from(bytes.buffer).toString("latin1").matchAll(MARKS)) {
       // Pairing shows the names of a person's devices to a former one, until the sender has heard that it has left.
       if (this.#labels.has(text) && from.program?.devices.admits(to.peer) === true) continue;
-      const mayRead = this.#mayRead(to.owner, text);
+      // A stream names its space before the passes are shown. Until then, a lost copy has the same identity as its replacement.
+      const twins = text.startsWith("secret") ? [] : this.#world.devices.filter(({ peer }) => peer === to.peer);
+      const mayRead = twins.some(({ owner }) => this.#mayRead(owner, text)) || this.#mayRead(to.owner, text);
       if (mayRead === false) this.#world.violate("privacy", `${from.name} has sent ${text} to ${to.name}`);
       // Shows that this check can see what it looks for.
       else if (mayRead === true && text.startsWith("secret")) this.#world.counts.set("worlds with a visible secret", 1);

@@ -10,6 +10,7 @@
  */
 import { bytesToHex, randomBytes } from "../bytes.ts";
 import { type Entry, labelOf } from "../libp2p/pairing/entry.ts";
+import type { AdmissionRoll } from "../libp2p/pairing/roll.ts";
 import { invalid } from "../option-checks.ts";
 
 /** A removed device with `none` was excluded: the roll has removed it together with the device through which it entered. */
@@ -38,8 +39,18 @@ export function newLabel(name: string): string {
 }
 
 /** @param paired the device's entry among its owner's devices */
-export function lifeOf(paired?: Entry): string {
+export function lifeOf(paired?: Pick<Entry, "key">): string {
   return (paired?.key ?? "").padEnd(8, "?").slice(0, 8);
+}
+
+/** Whether a device has had that life among the devices of a roll. Their vouchers have its former keys. */
+export function isKnownLife(paired: AdmissionRoll, peer: string, life: string): boolean {
+  if (paired.get(peer) === undefined) return false;
+  const vouched = [paired.own, ...paired.entries()]
+    .flatMap((entry) => entry?.vouchers ?? [])
+    .map((text) => text.split(" "));
+  const keys = [paired.get(peer)?.key, ...vouched.map(([guest, , key]) => (guest === peer ? key : undefined))];
+  return keys.some((key) => key !== undefined && lifeOf({ key }) === life);
 }
 
 /** Returns the name as a roll stores it. */

@@ -88,6 +88,7 @@ export class OwnDevices {
     if (code !== undefined)
       join(code).then(({ id }) => this.#nextWantAt.set(id, performance.now() + PAUSE_MS.entered), report);
     if (told === undefined) return;
+    // The copy throws here for a malformed message, which resets the link, and not later in a review.
     heard.set(told.id, { ...told, left: [...told.left] });
     const space = spaces.get(told.id);
     if (space?.pairing.admits(link.peer) === true) space.devices.transport.keep(link.peer, link.addresses);
