@@ -200,3 +200,22 @@ export async function reunite(world: World, space: Shared): Promise<void> {
       world.violate(device.isLost ? "removal" : "convergence", `the last write to ${id} is wrong on ${device.name}`);
   }
 }
+
+/** Among members that are all online, a leave is confirmed, and takes all of that person's devices out. */
+export async function farewell(world: World, space: Shared): Promise<void> {
+  const { id } = space;
+  const leaver = world.random.pick(current(world));
+  if (leaver.space(id)?.state !== "member") return;
+  world.count("farewell", `${id} on ${leaver.name}`);
+  if ((await leaver.space(id)?.leave()) !== true)
+    return world.violate("leaving", `nobody confirms that ${leaver.name} leaves ${id}`);
+  const gone = world.devicesOf(leaver.owner);
+  await settle(world, async () => {
+    const wrong = current(world).find((one) => {
+      const own = one.space(id);
+      const expected = gone.includes(one) ? "left" : "member";
+      return own?.state !== expected || gone.some((device) => lists(own, device));
+    });
+    return wrong && ["leaving", `${wrong.name} is wrong in ${id} after ${leaver.name} has left`];
+  });
+}

@@ -2,7 +2,7 @@
 import { inVirtualTime, sleep } from "../fleet/virtual-time.ts";
 import type { Outcome } from "../fleet/world.ts";
 import { CALLS, create, invite } from "./actions.ts";
-import { calm, reunite } from "./calm.ts";
+import { calm, farewell, reunite } from "./calm.ts";
 import { Device } from "./device.ts";
 import { FATES, add } from "./lives.ts";
 import { spacePlatform } from "./platform.ts";
@@ -35,6 +35,7 @@ async function live(world: World): Promise<World> {
     if (!(await calm(world))) return world;
   }
   for (const space of world.spaces) if (world.violations.length === 0) await reunite(world, space);
+  for (const space of world.spaces) if (world.violations.length === 0) await farewell(world, space);
   return world;
 }
 
