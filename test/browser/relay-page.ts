@@ -2,7 +2,7 @@ import { createNode, gCounter, parseShareLink } from "coppice";
 import { levelStorage } from "coppice/level";
 import { type Pairing, libp2pTransport, pairing } from "coppice/libp2p";
 import { relays } from "coppice/relay";
-import { openSpaces } from "coppice/spaces";
+import { type Spaces, openSpaces } from "coppice/spaces";
 import { sharedTabs } from "coppice/tabs";
 
 /** Starts a member that is reached through a relay, counts to 2, and returns an invite. */
@@ -32,10 +32,22 @@ async function followSpaces(devices: Pairing): Promise<void> {
   }
 }
 
+async function countInSpace(): Promise<number | undefined> {
+  const [space] = (globalThis as { spaces?: Spaces }).spaces?.list() ?? [];
+  return (await space?.node.open("count", gCounter))?.value();
+}
+
+/** As in a frozen tab, no further request to IndexedDB gets an answer. A driver cannot freeze a tab in every browser. */
+function freeze(): void {
+  const silent: object = new Proxy(() => {}, { get: () => silent, apply: () => silent, set: () => true });
+  Object.assign(IDBDatabase.prototype, { transaction: silent });
+  document.dispatchEvent(new Event("freeze"));
+}
+
 /** Connects as the guest of a share link, and returns the id of the peer. */
 async function visit(link: string, address: string): Promise<string> {
   const node = await createNode({ transport: libp2pTransport(), credential: parseShareLink(link).credential });
   return await node.connect(address);
 }
 
-Object.assign(globalThis, { followSpaces, invite, startTab, visit });
+Object.assign(globalThis, { countInSpace, followSpaces, freeze, invite, startTab, visit });

@@ -81,7 +81,7 @@ describeInEngines("a page with the option relays", (engine) => {
       await tab.evaluate(`startTab(${JSON.stringify(relay.addresses()[0])}).then(() => void followSpaces(devices))`);
       return tab;
     };
-    const [leader, follower] = [await openTab(), await openTab()];
+    const [leader, follower, last] = [await openTab(), await openTab(), await openTab()];
     const devices = pairing();
     await using _ = await createNode({
       transport: libp2pTransport({ admission: devices, relays: relays(relay.addresses()) }),
@@ -95,8 +95,11 @@ describeInEngines("a page with the option relays", (engine) => {
     await leader.close();
     const count = await space.node.open("count", gCounter);
     await count.mutate((counter) => counter.increment(3));
-    const read = 'globalThis.spaces?.list()[0]?.node.find("count").then((replica) => replica?.value())';
-    await expect.poll(() => follower.evaluate(read)).toBe(3);
+    await expect.poll(() => follower.evaluate("countInSpace()")).toBe(3);
+
+    await follower.evaluate("freeze()");
+    await count.mutate((counter) => counter.increment(1));
+    await expect.poll(() => last.evaluate("countInSpace()")).toBe(4);
     expect(device.errors).toEqual([]);
   });
 });

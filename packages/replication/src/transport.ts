@@ -140,6 +140,8 @@ export interface Transport {
   readonly approach?: "waits" | "dials" | "pairs";
   /** @internal Whether a connection to a peer without a link is being made, and is making progress. */
   readonly isConnecting?: boolean;
+  /** @internal Precedes `stop` in a tab that freezes. What holds a storage must release it without a further task. */
+  abandon?(): void;
   /** Ends all links and listeners; idempotent. */
   stop(): Promise<void>;
 }

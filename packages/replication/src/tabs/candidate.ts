@@ -5,7 +5,8 @@ import { checkCredentials } from "../access/access-options.ts";
 import { claimOf } from "../client/claim.ts";
 import type { ServerLink } from "../client/protocol/link.ts";
 import { CHANGING } from "../client/protocol/writes/authors.ts";
-import { type BaseNode, openRole, roleOf } from "../node/base-node.ts";
+import { abandon } from "../node/abandon.ts";
+import { type BaseNode, roleOf } from "../node/base-node.ts";
 import type { NodeKind, NodeOptions } from "../node/node-options.ts";
 import type { Notice } from "../node/settings.ts";
 import type { Transport } from "../transport.ts";
@@ -178,13 +179,4 @@ export class Candidate {
       }
     }
   }
-}
-
-/** Ends a node without snapshots, since a tab that freezes gets no further task. The journals have everything. */
-async function abandon(node: BaseNode, backend: StorageBackend, release: () => void): Promise<void> {
-  const { driver } = openRole(node);
-  driver.stopClock();
-  driver.stop();
-  await Promise.allSettled([driver.options.transport?.stop(), backend.close().finally(release)]);
-  await driver.storage.close();
 }
