@@ -14,3 +14,7 @@ test("three people share spaces while their devices come and go", { timeout: 600
   for (const what of ["join", "lose", "remove", "worlds with a visible secret", "write after a removal"])
     expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
 });
+
+test.for(["20952", "20986"])("after a mutual removal, one code moves a third person to the other half (%s)", (seed) => {
+  expect(simulate("--spaces", "--from", seed, "--seeds", "1")).toContain("0 violations");
+});

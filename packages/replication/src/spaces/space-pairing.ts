@@ -46,7 +46,9 @@ export class SpacePairing extends DevicePairing {
     // Otherwise the host might be the one to start over, which would undo its removals of other people.
     const withoutRemoval = told.roll.filter((entry) => entry.peer !== roll.self || !entry.isRemoved);
     const isUnknownCopy = known !== undefined && (isAnother(known, own) || roll.isFormerCopy(peer, told.passes));
-    if (known?.isRemoved !== true && (isUnknownCopy || withoutRemoval.length < told.roll.length)) {
+    // It would bring back the roll that this device has discarded, perhaps with a removal of the device that has readmitted it.
+    const isLeftOver = known === undefined && roll.discarded.has(peer);
+    if (known?.isRemoved !== true && (isUnknownCopy || isLeftOver || withoutRemoval.length < told.roll.length)) {
       dismiss(roll, [known ?? own]);
       store.extend(invite, peer);
     }
