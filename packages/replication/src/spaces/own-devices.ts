@@ -88,6 +88,8 @@ export class OwnDevices {
     if (code !== undefined)
       join(code).then(({ id }) => this.#nextWantAt.set(id, performance.now() + PAUSE_MS.entered), report);
     if (told === undefined) return;
+    // The sender will not answer a request that has crossed this message.
+    if (told.label === "" && heard.get(told.id)?.label) this.#nextWantAt.delete(told.id);
     // The copy throws here for a malformed message, which resets the link, and not later in a review.
     heard.set(told.id, { ...told, left: [...told.left] });
     const space = spaces.get(told.id);
