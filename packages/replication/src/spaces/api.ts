@@ -76,8 +76,8 @@ export interface Space {
   /** Removes all devices of another person, by its `id`. Returns false if it is in neither list. */
   remove(person: string): Promise<boolean>;
   /**
-   * Leaves with all own devices, which keep their copies. In the state `removed`, only this device leaves. Returns false if no other
-   * person's device has confirmed it.
+   * Leaves with all own devices, which keep their copies. In the state `removed`, only this device leaves. Returns false if the other
+   * people may not know that it is out.
    */
   leave(): Promise<boolean>;
   /** Exchanges messages with single devices of the members; see `directMessages`. */

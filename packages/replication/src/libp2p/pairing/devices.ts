@@ -189,7 +189,7 @@ export class Devices implements Attachment {
     if (answer.isRemoved !== true) return this.transport.keep(peer, addresses);
     const isNews = !this.list().some(({ refusesThisDevice }) => refusesThisDevice);
     this.store.roll.refusers.set(peer, passes);
-    const message = `${peer} refuses this device, which was removed; to replicate again, join with a new code of a paired device`;
+    const message = `${peer} refuses this device, which was removed; to replicate again, join with a new code from a member`;
     if (isNews) this.transport.notice("DEVICE_REMOVED", message);
   }
 
