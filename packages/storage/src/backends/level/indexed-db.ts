@@ -167,7 +167,8 @@ class IndexedDbBackend extends StorageBackend implements Erasable {
       return new StorageError("LOCKED", `${this.name} is in use by another tab: ${advice}`, { cause });
     }
     if (!isQuotaError(cause)) return undefined;
-    const advice = "free some, or ask for persistent storage; writes then resume, and nothing written is lost";
+    const advice =
+      "delete other data of this site, or ask for persistent storage; writes then resume, and nothing stored is lost";
     return new StorageError("FULL", `${this.name}: the browser's quota is used up: ${advice}`, { cause });
   }
 }
