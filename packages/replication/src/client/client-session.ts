@@ -35,8 +35,9 @@ export class ClientSession implements ClientRoleEnvironment {
   declare readonly findKeys: (group: Group) => void;
   /** How often the server has said that it does not serve something. */
   refusals = 0;
+  /** The number of this start in the node record. */
+  declare start: number;
   readonly #source: CredentialSource;
-  readonly #start: number;
   #hasOutboxFailed = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #written: Promise<void> = Promise.resolve();
@@ -45,7 +46,7 @@ export class ClientSession implements ClientRoleEnvironment {
     this.#source = source;
     this.levels = levels;
     this.outbox = outbox;
-    this.#start = parts.starts + 1;
+    this.start = parts.starts + 1;
     this.driver = new Driver(parts, {
       ...hooks,
       isClient: true,
@@ -123,7 +124,7 @@ export class ClientSession implements ClientRoleEnvironment {
       this.#hasOutboxFailed = !isSaved;
       done(isSaved);
     };
-    void writeOutbox(this.driver.storage, record, this.#start).then(
+    void writeOutbox(this.driver.storage, record, this.start).then(
       () => end(true),
       (error: unknown) => end(false, error),
     );

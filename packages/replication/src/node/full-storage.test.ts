@@ -1,10 +1,12 @@
 // Random writes, transactions and deletions on a storage with a quota. Whatever was acknowledged must survive a crash.
 import { randomBytes } from "node:crypto";
-import { lwwMap } from "@coppice/crdt";
+import { gCounter, lwwMap } from "@coppice/crdt";
+import { createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { type BaseNode, type ReplicaOf, createClient, createMemoryNetwork, createNode } from "../index.ts";
+import { readOutbox } from "../client/stored-outbox.ts";
+import { type BaseNode, type ReplicaOf, createClient, createMemoryNetwork, createNode, saveState } from "../index.ts";
 
 const map = lwwMap<Uint8Array>();
 const QUOTA = 500_000;
@@ -119,6 +121,60 @@ describe.each(["member", "client", "offline client"])("a %s whose storage is ful
       await node.close();
     });
     await fc.assert(property, { seed: Number(process.env["SEED"] ?? 1), numRuns: Number(process.env["RUNS"] ?? 8) });
+  });
+});
+
+describe("a start on a storage above its quota", () => {
+  async function setUp() {
+    const [network, disk] = [createMemoryNetwork(), new SimulatedDisk()];
+    const access = { identify: (id: string) => ({ id, rules: { write: [["g"]] } }) };
+    const common = { ...options, types: [gCounter] };
+    const server = await createNode({ ...common, clients: network.transport("server"), access });
+    onTestFinished(() => server.close());
+    const startClient = (on: SimulatedDisk, name = "ann"): Promise<BaseNode> =>
+      createClient({ ...common, storage: on.backend(), transport: network.transport(name), credential: "ann" });
+    const first = await startClient(disk);
+    await first.connect("memory:/server");
+    const counter = await first.open(["g", "n"], gCounter);
+    await counter.mutate((it) => it.increment(1), { ack: { replicas: 1 } });
+    await first.disconnect(server.id);
+    await counter.mutate((it) => it.increment(10));
+    const crashed = disk.clone();
+    await first.close();
+    for (const each of [disk, crashed]) each.faults.bytesMax = 1;
+    return { server, startClient, disks: { close: disk, crash: crashed } };
+  }
+
+  test.each(["close", "crash"] as const)("lets a client read after a %s, and send each write once", async (end) => {
+    const { server, startClient, disks } = await setUp();
+    const disk = disks[end];
+    const reader = await startClient(disk);
+    expect((await reader.open(["g", "n"], gCounter)).value()).toBe(11);
+    await reader.connect("memory:/server");
+    await expect.poll(() => reader.login).toBe("accepted");
+    await reader.close().catch(() => {});
+
+    const writer = await startClient(disk);
+    delete disk.faults.bytesMax;
+    await (await writer.open(["g", "n"], gCounter)).mutate((it) => it.increment(100));
+    await writer.close();
+    // Otherwise a guest's start would give the record the number that the outbox has, and go unnoticed.
+    await using store = createGroupStore(disk.clone().backend());
+    await store.open();
+    expect((await readOutbox(store, 0))?.start).toBe((await store.readNode())?.starts);
+
+    await using last = await startClient(disk);
+    await last.connect("memory:/server");
+    await expect.poll(() => saveState(last).getSnapshot()).toMatchObject({ hasUnsent: false, setAside: 0 });
+    expect((await server.open(["g", "n"], gCounter)).value()).toBe(111);
+  });
+
+  test("fails for a guest, a member, and a client with another id", async () => {
+    const { startClient, disks } = await setUp();
+    const disk = disks.close;
+    expect(await codeOf(() => createClient({ ...options, storage: disk.backend() }))).toBe("FULL");
+    expect(await codeOf(() => createNode({ ...options, storage: disk.backend() }))).toBe("FULL");
+    expect(await codeOf(() => startClient(disk, "other"))).toBe("FULL");
   });
 });
 

@@ -2,6 +2,7 @@
 import type { BaseGroupStorage, GroupStorage } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
 import { bytesToHex, randomBytes } from "../bytes.ts";
+import { isFullError } from "../core/lifecycle/full-storage.ts";
 import { isRandomId } from "../core/node-name.ts";
 import { loadIdentity } from "../identity.ts";
 import { invalid } from "../option-checks.ts";
@@ -137,7 +138,9 @@ async function startOn<Store extends BaseGroupStorage, Made>(
       storage.writeNode({ nodeId, starts: starts + 1, clean: false, peers: record?.peers ?? [] });
     // A client keeps a former id until its role has marked the writes that were made under it.
     const formerId = (isClient ? record?.nodeId : undefined) ?? id;
-    await write(formerId);
+    await write(formerId).catch((error: unknown) => {
+      if (!isFullError(error) || record === undefined || !role.continueRun(record)) throw error;
+    });
     await role.start(record, signal);
     if (formerId !== id) await write(id);
     const { driver } = role;
