@@ -64,7 +64,7 @@ export function describeHeader(rows: readonly Cells[], wanted: readonly string[]
   if (first === undefined) return new CsvTrouble("holds no rows");
   const missing = wanted.map((name) => JSON.stringify(name)).join(" and ");
   const remedy =
-    "name it in the header, remove the lines above the header, map the columns with the option row, or set the option delimiter; a file without a header needs the option columns";
+    "name it in the header, set the option fromLine to the line of the header, map the columns with the option row, or set the option delimiter; a file without a header needs the option columns";
   return new CsvTrouble(`no header has a column ${missing}, but ${listOfNames(first.cells)}: ${remedy}`, first.line);
 }
 

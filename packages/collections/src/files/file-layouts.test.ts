@@ -240,6 +240,8 @@ describe("the options columns and fromLine", () => {
       { row: (line) => (line["Title"] === "Title" ? undefined : line) },
       "fromLine",
     ],
+    [`${"Title\n".repeat(25)}id,v\na,1\n`, { row: (line) => line }, "repeats the header; if line 1 is not the header"],
+    [`${"Title\n".repeat(25)}id,v\na,1\n`, {}, "set the option fromLine"],
     ["ID,V\na,1\n", { row: ({ id, v }) => ({ id, v }) }, 'gets the columns "ID", "V"'],
     ["a,1\n", { columns: ["key", "v"] }, "lacks the key field id"],
     ["a,1\n", { columns: ["id", "id"] }, "different names"],
@@ -248,6 +250,25 @@ describe("the options columns and fromLine", () => {
   ])("refuse %j with %j", async (text, options, reason) => {
     await expect(read("a.csv", text, options)).rejects.toThrow(reason);
   });
+});
+
+describe("tabs", () => {
+  const row: Options["row"] = ({ id, v }) => ({ id: String(id).trim(), v: String(v).trim() });
+  it.each([
+    ["id,v\n", "a\t,1.5\t\nb\t,2.5\t\n"],
+    ["id\t,v\t\n", "a\t,1.5\t\nb\t,2.5\t\n"],
+    ["Bill\r\nid;v\r\n", "a\t;1.5\t\r\nb\t;2.5\t\r\n"],
+    ["id,v\n", '"a\t",1.5\t\n"b\t",2.5\t\n'],
+  ])("at the ends of cells are not the delimiter: %j %j", async (header, lines) => {
+    expect(await read("a.csv", header + lines.repeat(5), { row })).toEqual(ROWS);
+  });
+
+  it.each(["id\tv\tx\na\t1.5\t,5\nb\t2.5\t;\n", "id\tv\t\na\t1.5\t\nb\t2.5\t\n"])(
+    "between cells stay the delimiter: %j",
+    async (text) => {
+      expect(await read("a.csv", text, { row })).toEqual(ROWS);
+    },
+  );
 });
 
 describe("an oversized row", { tags: "deep" }, () => {

@@ -190,7 +190,10 @@ class CsvReader {
     )
       return "is a header: omit the option columns, or set fromLine to the line after it";
     const isHeader = cells[0] === this.#header?.cells[0] && source.trimEnd() === this.#header?.source?.trimEnd();
-    return isHeader ? "repeats the header" : undefined;
+    if (!isHeader) return undefined;
+    // A title passes for a header of one column.
+    const remedy = `; if line ${this.#header?.line} is not the header, set the option fromLine`;
+    return `repeats the header${cells.length === 1 ? remedy : ""}`;
   }
 
   #strayCell({ cells }: Cells): string | undefined {
@@ -245,11 +248,16 @@ function headOf(sample: string, fromLine: number): string {
   return head.replaceAll(QUOTED, (cell, at: number) => (cell.includes("\n") && isCell(cell, at) ? '"text"' : cell));
 }
 
+/** Whether tabs only end the cells of another delimiter. Some programs add them, so that spreadsheets keep long numbers as text. */
+function tabsEndCells(head: string): boolean {
+  return /\t"?[,;|]/.test(head) && !/\t(?!"?(?:[,;|]|$))/m.test(head);
+}
+
 /** The delimiter by which the header has the columns that are wanted, or else most of the first rows are as wide as it is. */
 function findDelimiter(parser: Parser, sample: string, known: CsvOptions): string {
   const head = headOf(sample, known.fromLine ?? 1);
   if (known.columns !== undefined) return delimiterOfWidth(parser, head, known.columns.length);
-  const found = DELIMITERS.map((delimiter) => {
+  const found = DELIMITERS.filter((mark) => mark !== "\t" || !tabsEndCells(head)).map((delimiter) => {
     const rows = new CellReader(parser, delimiter).read(head, true).filter(isFilled).slice(0, HEAD_ROWS);
     const header = known.wanted && findHeader(rows, known);
     const likely = header ?? findHeader(rows, { ...known, wanted: undefined });
