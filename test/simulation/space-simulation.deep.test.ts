@@ -15,6 +15,11 @@ test("three people share spaces while their devices come and go", { timeout: 600
     expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
 });
 
-test.for(["20952", "20986"])("after a mutual removal, one code moves a third person to the other half (%s)", (seed) => {
-  expect(simulate("--spaces", "--from", seed, "--seeds", "1")).toContain("0 violations");
+test.for([
+  [20952, "one code moves a third person to the other half of a mutual removal"],
+  [20986, "the same with a restored device"],
+  [30195, "a device leaves while it joins"],
+  [30570, "a device dials one that has returned while it was off"],
+])("seed %i: %s", ([seed]) => {
+  expect(simulate("--spaces", "--from", String(seed), "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");
 });

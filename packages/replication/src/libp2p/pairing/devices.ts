@@ -90,6 +90,8 @@ export class Devices implements Attachment {
     // In the records of release 0.2.0, a device that never joined has no entry.
     for (const { peer } of record.devices ?? []) roll.enlist(peer);
     for (const device of record.devices ?? []) devices.#suggestLabel(device);
+    // A removal is stored before the addresses are dropped. They would be no news after a return, and nobody would dial them.
+    devices.#forgetRemoved();
     if (!isSame && stored !== undefined) devices.#save();
     return devices;
   }
@@ -296,8 +298,12 @@ export class Devices implements Attachment {
     await this.store.saved();
   }
 
-  #followRoll(): void {
+  #forgetRemoved(): void {
     for (const peer of this.#devices.keys()) if (this.store.roll.isRemoved(peer)) this.#devices.delete(peer);
+  }
+
+  #followRoll(): void {
+    this.#forgetRemoved();
     this.#dialRefusers();
     // A peer may have been linked before it was paired.
     for (const link of this.transport.links()) this.linkUp(link);
