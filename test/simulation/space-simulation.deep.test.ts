@@ -20,6 +20,8 @@ test.for([
   [20986, "the same with a restored device"],
   [30195, "a device leaves while it joins"],
   [30570, "a device dials one that has returned while it was off"],
+  [40491, "own devices share their removal after the remover has left"],
+  [40874, "the same if one of them has no address of the remover"],
 ])("seed %i: %s", ([seed]) => {
   expect(simulate("--spaces", "--from", String(seed), "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");
 });

@@ -9,7 +9,7 @@ import type { Devices } from "../libp2p/pairing/devices.ts";
 import type { Link, PeerId } from "../transport.ts";
 import { formatCode, networkOf } from "./code.ts";
 import { lifeOf, parseLabel, relabel } from "./label.ts";
-import type { SpaceRecord } from "./records.ts";
+import type { SpaceRecord, Verdict } from "./records.ts";
 import { dismiss } from "./space-pairing.ts";
 import type { OpenSpace } from "./space.ts";
 
@@ -28,6 +28,8 @@ interface Told {
   /** Empty unless the sender is a member, and would let the receiver in. */
   readonly label: string;
   readonly hasRemovedYou: boolean;
+  /** Only while the sender is removed. */
+  readonly verdict: Verdict | undefined;
 }
 
 /** A request for a code. With `isOut`, the sender's entry is void, if it has one. */
@@ -112,7 +114,9 @@ export class OwnDevices {
   #toldOf({ id, left, label }: SpaceRecord, peer: PeerId): Told {
     const space = this.#environment.spaces.get(id);
     const isOffered = space !== undefined && this.#letsIn(space, peer);
-    return { id, left, label: isOffered ? label : "", hasRemovedYou: space?.roll.isRemoved(peer) === true };
+    const hasRemovedYou = space?.roll.isRemoved(peer) === true;
+    const verdict = space?.state === "removed" ? (space.pairing.verdict ?? space.record.verdict) : undefined;
+    return { id, left, label: isOffered ? label : "", hasRemovedYou, verdict };
   }
 
   /**
@@ -136,6 +140,7 @@ export class OwnDevices {
     const [{ id }, theirs] = [told, parseLabel(told.label)];
     const [record, space] = [records.get(id), spaces.get(id)];
     record?.left.push(...told.left.filter((person) => !record.left.includes(person)));
+    if (told.verdict && !isBusy(id)) space?.accept(told.verdict);
     if (told.label === "" || record?.left.includes(theirs.person) === true || isBusy(id)) return;
     if (space === undefined || space.state === "left" || !space.isNamed) return this.#want(link, id, true);
     // A device that has been paired again may be a copy of a lost one. It enters again, so that the roll can tell the two apart.

@@ -4,6 +4,12 @@ import { decodeJson } from "../bytes.ts";
 import { ReplicationError } from "../error.ts";
 import type { BaseNode } from "../node/base-node.ts";
 
+/** A member's word that it has removed a whole person, and so refuses each of that person's devices. */
+export interface Verdict {
+  readonly person: string;
+  readonly by: string;
+}
+
 export interface SpaceRecord {
   readonly id: string;
   readonly name: string;
@@ -15,6 +21,8 @@ export interface SpaceRecord {
   departures: number;
   /** An entry of `AdmissionRoll.refusers`, so that the state `removed` outlasts a restart. */
   refuser?: readonly [peer: string, passes?: string] | undefined;
+  /** The last one that this device has got with a refusal, for the owner's other devices. */
+  verdict?: Verdict | undefined;
   /** The name of its backend, for the commands that must not omit it silently. */
   storage?: string | undefined;
   isErased?: boolean;

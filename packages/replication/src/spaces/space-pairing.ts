@@ -11,6 +11,7 @@ import { addressesForOthers } from "../libp2p/reach.ts";
 import type { PeerId } from "../transport.ts";
 import { End, parseLabel, relabel } from "./label.ts";
 import { PEOPLE_MAX, excludedOf } from "./people.ts";
+import type { Verdict } from "./records.ts";
 
 /** Nothing proves a stranger's claim, so this bounds what strangers can add to the roll. */
 const EXCLUDED_DEVICES_MAX = 4 * PEOPLE_MAX;
@@ -20,12 +21,15 @@ const ADDRESSES_MAX = 4;
 
 export class SpacePairing extends DevicePairing {
   override readonly advice: string = "to let its owner into the space, call the space's `invite`";
+  /** The last one in this run. */
+  verdict: Verdict | undefined;
   #isJoining = false;
   /** The last answer to an invite. */
   #lastAnswer: Uint8Array | undefined;
 
   override async answer(peer: PeerId, invite: Uint8Array, greeting: Uint8Array): Promise<Uint8Array | undefined> {
-    if (invite.length === 0) return (await super.answer(peer, invite, greeting)) ?? this.#refuse(peer, greeting);
+    if (invite.length === 0)
+      return this.#withVerdict(peer, (await super.answer(peer, invite, greeting)) ?? this.#refuse(peer, greeting));
     const { store } = DevicePairing.devicesOf(this);
     const isValid = store.isValid(invite, peer);
     // So the members get the addresses together with the admission.
@@ -65,6 +69,13 @@ export class SpacePairing extends DevicePairing {
     return roll.get(peer)?.isRemoved === true ? encodeJson({ roll: [], isRemoved: true }) : undefined;
   }
 
+  #withVerdict(peer: PeerId, answer: Uint8Array | undefined): Uint8Array | undefined {
+    const { roll } = DevicePairing.devicesOf(this).store;
+    const [{ person, end }, told] = [parseLabel(roll.get(peer)?.label), answer && (decodeJson(answer) as Greeting)];
+    if (told?.isRemoved !== true || end !== End.person) return answer;
+    return encodeJson({ ...told, verdict: { person, by: roll.self } satisfies Verdict });
+  }
+
   override attach(transport: AdmittingTransport): Promise<Attachment> {
     const greet: AdmittingTransport["greet"] = async (invitation, greeting, signal) => {
       if (invitation.invite.length > 0)
@@ -73,7 +84,9 @@ export class SpacePairing extends DevicePairing {
       const answer = this.#isJoining ? undefined : await transport.greet?.(invitation, greeting, signal);
       // If that peer is linked, the refusal is outdated, or comes from a lost copy of it.
       const isLinked = transport.links().some(({ peer }) => invitation.addresses[0]?.endsWith(`/${peer}`));
-      return isLinked ? undefined : answer;
+      if (isLinked || answer === undefined) return undefined;
+      this.verdict = (decodeJson(answer) as { readonly verdict?: Verdict }).verdict ?? this.verdict;
+      return answer;
     };
     return super.attach({ ...transport, greet });
   }
