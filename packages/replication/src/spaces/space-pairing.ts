@@ -65,7 +65,8 @@ export class SpacePairing extends DevicePairing {
   #refuse(peer: PeerId, greeting: Uint8Array): Uint8Array | undefined {
     const [{ roll }, told] = [DevicePairing.devicesOf(this).store, decodeGreeting(greeting)];
     const own = ownEntryIn(told, peer);
-    if (own !== undefined && isExcluded(roll, own, told)) dismiss(roll, [own], End.none);
+    // A device that is still joining has no roll by which it could judge.
+    if (own !== undefined && !this.#isJoining && isExcluded(roll, own, told)) dismiss(roll, [own], End.none);
     return roll.get(peer)?.isRemoved === true ? encodeJson({ roll: [], isRemoved: true }) : undefined;
   }
 
