@@ -22,6 +22,7 @@ test.for([
   [30570, "a device dials one that has returned while it was off"],
   [40491, "own devices share their removal after the remover has left"],
   [40874, "the same if one of them has no address of the remover"],
+  [61967, "the same if the remover did not know the device that it refuses"],
   [50765, "a device whose join fails has excluded nobody"],
 ])("seed %i: %s", ([seed]) => {
   expect(simulate("--spaces", "--from", String(seed), "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");

@@ -32,9 +32,15 @@ export function excludedOf(entries: readonly Entry[], me: string): Person[] {
   return peopleOf(entries.filter(isExcluded), me);
 }
 
+/** The ids of the people who were removed or have left. */
+export function endedOf(entries: readonly Entry[]): Set<string> {
+  const labels = entries.flatMap(({ isRemoved, label }) => (isRemoved ? parseLabel(label) : []));
+  return new Set(labels.flatMap(({ person, end }) => (end === End.person ? person : [])));
+}
+
 /** The admitted devices of the people who were removed or have left. The remover may not have known them as that person's. */
 export function survivorsOf(entries: readonly Entry[], me: string): Entry[] {
-  const labels = entries.flatMap(({ isRemoved, label }) => (isRemoved ? parseLabel(label) : []));
-  const ended = new Set(labels.flatMap(({ person, end }) => (end === End.person && person !== me ? person : [])));
+  const ended = endedOf(entries);
+  ended.delete(me);
   return entries.filter(({ isRemoved, label }) => !isRemoved && ended.has(parseLabel(label).person));
 }

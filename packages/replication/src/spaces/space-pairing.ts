@@ -10,7 +10,7 @@ import type { AdmissionRoll } from "../libp2p/pairing/roll.ts";
 import { addressesForOthers } from "../libp2p/reach.ts";
 import type { PeerId } from "../transport.ts";
 import { End, parseLabel, relabel } from "./label.ts";
-import { PEOPLE_MAX, excludedOf } from "./people.ts";
+import { PEOPLE_MAX, endedOf, excludedOf } from "./people.ts";
 import type { Verdict } from "./records.ts";
 
 /** Nothing proves a stranger's claim, so this bounds what strangers can add to the roll. */
@@ -72,8 +72,8 @@ export class SpacePairing extends DevicePairing {
 
   #withVerdict(peer: PeerId, answer: Uint8Array | undefined): Uint8Array | undefined {
     const { roll } = DevicePairing.devicesOf(this).store;
-    const [{ person, end }, told] = [parseLabel(roll.get(peer)?.label), answer && (decodeJson(answer) as Greeting)];
-    if (told?.isRemoved !== true || end !== End.person) return answer;
+    const [{ person }, told] = [parseLabel(roll.get(peer)?.label), answer && (decodeJson(answer) as Greeting)];
+    if (told?.isRemoved !== true || !endedOf(roll.entries()).has(person)) return answer;
     return encodeJson({ ...told, verdict: { person, by: roll.self } satisfies Verdict });
   }
 
