@@ -162,6 +162,8 @@ export class Devices implements Attachment {
     stopListening?.();
     this.signal.throwIfAborted();
     this.store.reset();
+    // They have refused its former life. A later list may name one of them, and the device would count as removed.
+    roll.refusers.clear();
     this.departures = (this.departures ?? 0) + 1;
     this.handshake.useKey(key);
     roll.decided();
