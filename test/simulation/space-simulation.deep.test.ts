@@ -23,6 +23,10 @@ test.for([
   [40491, "own devices share their removal after the remover has left"],
   [40874, "the same if one of them has no address of the remover"],
   [61967, "the same if the remover did not know the device that it refuses"],
+  [71, "the same if only the refused device has used a second code"],
+  [50823, "the same if the remover has not heard of their return"],
+  [71157, "a removal from before a return is not shared"],
+  [71140, "a refusal from before a leave does not count after a new code"],
   [50765, "a device whose join fails has excluded nobody"],
 ])("seed %i: %s", ([seed]) => {
   expect(simulate("--spaces", "--from", String(seed), "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");

@@ -140,7 +140,7 @@ export class OwnDevices {
     const [{ id }, theirs] = [told, parseLabel(told.label)];
     const [record, space] = [records.get(id), spaces.get(id)];
     record?.left.push(...told.left.filter((person) => !record.left.includes(person)));
-    if (told.verdict && !isBusy(id)) space?.accept(told.verdict);
+    if (told.verdict && !isBusy(id)) space?.accept(told.verdict, link.peer);
     if (told.label === "" || record?.left.includes(theirs.person) === true || isBusy(id)) return;
     if (space === undefined || space.state === "left" || !space.isNamed) return this.#want(link, id, true);
     // A device that has been paired again may be a copy of a lost one. It enters again, so that the roll can tell the two apart.

@@ -86,7 +86,9 @@ export class SpacePairing extends DevicePairing {
       // If that peer is linked, the refusal is outdated, or comes from a lost copy of it.
       const isLinked = transport.links().some(({ peer }) => invitation.addresses[0]?.endsWith(`/${peer}`));
       if (isLinked || answer === undefined) return undefined;
-      this.verdict = (decodeJson(answer) as { readonly verdict?: Verdict }).verdict ?? this.verdict;
+      const { verdict } = decodeJson(answer) as { readonly verdict?: Verdict };
+      // A member that has not heard of a return names a former id, but refuses the person's other devices all the same.
+      if (verdict !== undefined) this.verdict = { ...verdict, person: parseLabel(this.roll?.own?.label).person };
       return answer;
     };
     return super.attach({ ...transport, greet });
