@@ -58,6 +58,14 @@ export class Machine extends SystemdHost {
   async join(member: Machine, environment: Variables = {}): Promise<void> {
     await this.install({ ...environment, COPPICE_JOIN: await member.run("coppice invite 2>/dev/null") });
     await this.start();
+    // Members tell each other their names a moment after they have linked, and the procedures use the names.
+    await Promise.all([this.#untilListed(member), member.#untilListed(this)]);
+  }
+
+  async #untilListed(other: Machine): Promise<void> {
+    const isThere = async (): Promise<boolean> =>
+      new RegExp(`^${other.#name} +linked`, "m").test((await this.type("coppice members")).output);
+    if (!(await until(isThere, HANG_MS, 250))) throw new Error(`${this.#name} never lists ${other.#name}`);
   }
 
   /** Runs a script that must succeed. */

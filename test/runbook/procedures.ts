@@ -103,6 +103,8 @@ async function damageFiles({ oslo }: Scene): Promise<Loss> {
 
 /** Right values are not enough: `migrate` refuses a storage in which `check` finds damage. */
 async function checkStorage(oslo: Machine): Promise<void> {
+  // The node ends the report of its loss at its next review. A stop before that would leave the report to the next procedure.
+  await oslo.untilMetric('coppice_condition{condition="damaged"} 0');
   await oslo.service.stop("SIGTERM");
   await oslo.run("coppice check");
   await oslo.start();
