@@ -27,6 +27,7 @@ test.for([
   [50823, "the same if the remover has not heard of their return"],
   [71157, "a removal from before a return is not shared"],
   [71140, "a refusal from before a leave does not count after a new code"],
+  [90952, "the record of an excluded device does not undo its new code"],
   [50765, "a device whose join fails has excluded nobody"],
 ])("seed %i: %s", ([seed]) => {
   expect(simulate("--spaces", "--from", String(seed), "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");

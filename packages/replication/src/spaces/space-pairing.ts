@@ -66,7 +66,7 @@ export class SpacePairing extends DevicePairing {
     const [{ roll }, told] = [DevicePairing.devicesOf(this).store, decodeGreeting(greeting)];
     const own = ownEntryIn(told, peer);
     // A device that is still joining has no roll by which it could judge.
-    if (own !== undefined && !this.#isJoining && isExcluded(roll, own, told)) dismiss(roll, [own], End.none);
+    if (own !== undefined && !this.#isJoining && isExcluded(roll, own, told)) noteExcluded(roll, own);
     return roll.get(peer)?.isRemoved === true ? encodeJson({ roll: [], isRemoved: true }) : undefined;
   }
 
@@ -128,6 +128,13 @@ export class SpacePairing extends DevicePairing {
 export function dismiss(roll: AdmissionRoll, entries: readonly Entry[], end: string = End.device): void {
   for (const { peer, label } of entries) roll.decide(peer, true, relabel(label, { end }), true);
   if (entries.length > 0) roll.changed();
+}
+
+/** Lists a stranger as removed, below any admission: another member may be accepting its new code at this moment. */
+function noteExcluded(roll: AdmissionRoll, { peer, label }: Entry): void {
+  roll.decide(peer, true, relabel(label, { end: End.none }), true);
+  roll.amend(peer, { at: 0, removals: undefined });
+  roll.changed();
 }
 
 /** Whether a device with a known peer id has started over, or was restored from a backup. */
