@@ -159,6 +159,8 @@ test("an empty replacement does not apply a retry that its predecessor has passe
       const response = await fetch(successor ? url.replace(a.gateway.url, successor.gateway.url) : url, options);
       if (!loses) return response;
       loses = false;
+      // The age of a retry omits its time in transit, so the replacement must take longer than that.
+      await setTimeout(2000);
       const fresh = await serve({}, { transport: network.transport("d") });
       await fresh.node.connect("memory:/b");
       await fresh.node.caughtUp();
