@@ -50,9 +50,10 @@ export function sealedType<Value, Mutator extends View, View>(
     const binding = { inner, sealing, group };
     const keys = sealing.keysOf(group);
     const boxKeys = new BoxKeys(sealing.cipher, keys.map((key) => boxKey(binding, key)) as unknown as Keys);
-    const type = withKeys(binding, boxKeys);
-    type.encryption.attend = (driver, isOpen = false) => sealing.attend?.(driver, { group, keys, isOpen });
-    type.encryption.recall = (driver) => sealing.recall?.(driver, group);
+    const type = withKeys(binding, boxKeys, {
+      attend: (driver, isOpen = false) => sealing.attend?.(driver, { group, keys, isOpen }),
+      recall: (driver) => sealing.recall?.(driver, group),
+    });
     return { ...type, messages: messageCipher(boxKeys), forGroup };
   };
   let unbound: Sealed | undefined;
@@ -62,8 +63,8 @@ export function sealedType<Value, Mutator extends View, View>(
     return state;
   };
   const type = withoutKeys(inner, open);
-  type.encryption.attend = (driver) => sealing.attend?.(driver);
-  return { ...type, forGroup } as CrdtType<SealedState, Value, Mutator, View>;
+  const encryption = { ...type.encryption, attend: (driver: object) => sealing.attend?.(driver) };
+  return { ...type, encryption, forGroup } as CrdtType<SealedState, Value, Mutator, View>;
 }
 
 function derive({ inner, sealing, group }: Binding, key: Uint8Array, label: string): Uint8Array {
@@ -162,7 +163,7 @@ function withoutKeys(inner: AnyCrdtType, open: (state: SealedState) => SealedSta
 /** One type for each list of keys: the engine keeps a live document only while its type is the same object. */
 const engineTypes = new WeakMap<BoxKeys, Sealed>();
 
-function withKeys(binding: Binding, keys: BoxKeys): Sealed {
+function withKeys(binding: Binding, keys: BoxKeys, ofDevice?: Pick<Sealed["encryption"], "attend" | "recall">): Sealed {
   const base = withoutKeys(binding.inner, (state) => Object.assign(state, { opened: decrypt(binding, state, keys) }));
   const type: Sealed = {
     ...base,
@@ -170,6 +171,7 @@ function withKeys(binding: Binding, keys: BoxKeys): Sealed {
     apply: (state, delta, at, touched) => sealedLog.apply(state, delta, at, touched),
     encryption: {
       ...base.encryption,
+      ...ofDevice,
       unlock(state, options) {
         unlock(binding, keys, state, options);
         const used = openedOf(state).keys;

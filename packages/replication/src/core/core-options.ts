@@ -95,6 +95,8 @@ export interface CoreOptions {
   readonly storesStates?: false | undefined;
   /** For a storage that other processes write too: returns the runs that it lacks. Only those are encoded for it. */
   readonly unstoredRuns?: ((group: Group, runs: Run[]) => Run[]) | undefined;
+  /** False in a fleet, whose commits belong together until its journal has judged them: a full storage gets no partial ones. */
+  readonly dividesCommits?: false | undefined;
   readonly syncIntervalMs: number;
   readonly heartbeatMs: number;
   /** See `Router`. The simulation lowers it, so that small clusters relay as large ones do. */

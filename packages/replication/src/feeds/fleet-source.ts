@@ -139,13 +139,12 @@ export class FleetSource implements FeedSource {
     const { revision, isTrusted, read, isDamaged } = followed;
     if (isDamaged) throw new Error('its journal is damaged; run "coppice check --fleet"');
     const { generation } = this;
-    const { groups, pipeline } = this.#driver.core;
-    const loaded = groups.get(key)?.engine;
+    const loaded = this.#driver.core.groups.get(key)?.engine;
     // A call may wait for long, and must not keep an unloaded group in memory. A rollback also changes the revision.
     const [weak, latest] = [loaded && new WeakRef(loaded), loaded?.latest ?? []];
     const isRefused = (): boolean => {
       const engine = weak?.deref();
-      return engine !== undefined && pipeline.refusalOf?.(engine, latest) !== undefined;
+      return engine !== undefined && this.#fleet.refusalOf(engine, latest) !== undefined;
     };
     return {
       head: read,

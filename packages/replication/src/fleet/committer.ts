@@ -138,7 +138,7 @@ export class Committer {
   }
 
   #backlogOf(commit: GroupCommit): Backlog {
-    const { core, ties } = this.#environment;
+    const { ties } = this.#environment;
     const backlog: Backlog = {
       parts: this.#partsOf(commit),
       receipts: new Map(),
@@ -152,7 +152,7 @@ export class Committer {
       const engine =
         ties.endedOf(held.key).find(({ epoch }) => epoch === event?.epoch) ?? backlog.parts.get(held.key)?.engine;
       const isRefused = (): boolean =>
-        held.isLost || (engine && event && core.pipeline.refusalOf?.(engine, [event])) !== undefined;
+        held.isLost || (engine && event && this.#follower.intake.refusalOf(engine, [event])) !== undefined;
       const receipts = backlog.receipts.get(held.key) ?? [];
       receipts.push({ held, isRefused });
       backlog.receipts.set(held.key, receipts);

@@ -3,7 +3,6 @@ import { type AnyCrdtType, boundedCounter, cappedCounter } from "@coppice/crdt";
 import { withTimeout } from "@coppice/storage/basics";
 import type { Group } from "../core/directory/group.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
-import type { CommitPipeline } from "../core/lifecycle/commit-pipeline.ts";
 import { ReplicationError } from "../error.ts";
 import { checkNames, invalid } from "../option-checks.ts";
 import type { Role } from "../node/role.ts";
@@ -16,14 +15,12 @@ import type { FleetServer } from "./fleet-server.ts";
 export class FleetHost extends GroupHost {
   readonly #fleet: FleetServer;
   readonly #group: Group;
-  readonly #pipeline: CommitPipeline;
   readonly #isBounded: boolean;
 
   constructor(group: Group, type: AnyCrdtType, role: Role, fleet: FleetServer) {
     super(group, type, role.driver.core, role, role.driver.subscriptions);
     this.#fleet = fleet;
     this.#group = group;
-    this.#pipeline = role.driver.core.pipeline;
     this.#isBounded = type.name === boundedCounter.name || type.name === cappedCounter.name;
   }
 
@@ -63,7 +60,7 @@ export class FleetHost extends GroupHost {
     const events = engine.latest;
     const wait = async (): Promise<void> => {
       await commit.wait();
-      const refusal = this.#pipeline.refusalOf?.(engine, events);
+      const refusal = this.#fleet.refusalOf(engine, events);
       if (refusal !== undefined) throw refusal;
     };
     return { wait };

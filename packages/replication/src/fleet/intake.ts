@@ -43,14 +43,14 @@ export class Intake {
 
   constructor(environment: FleetEnvironment) {
     this.#environment = environment;
-    environment.core.pipeline.refusalOf = (engine, events) => this.#refusalOf(engine, events);
   }
 
-  #refusalOf(engine: GroupEngine, events: readonly Issued[]): Error | undefined {
+  /** See `Fleet.refusalOf`. */
+  refusalOf(engine: GroupEngine, events: readonly Issued[]): Error | undefined {
     const refused = this.#refused.get(engine);
     if (refused === undefined) return undefined;
     if (events.some(({ actor, seq }) => refused.stored.get(actor) < seq)) return refused.error;
-    return refused.successor && this.#refusalOf(refused.successor, events);
+    return refused.successor && this.refusalOf(refused.successor, events);
   }
 
   wroteAs(actor: Actor, epoch: number): void {

@@ -3,6 +3,7 @@ import { createGroupStore } from "@coppice/storage";
 import { IMPORT_KIND, type SharedJournal } from "@coppice/storage/fleet";
 import type { Access } from "../access/access-options.ts";
 import { bytesToHex, randomBytes } from "../bytes.ts";
+import type { FeedObserver } from "../member/feed-observer.ts";
 import { MemberInquiries } from "../member/member-inquiries.ts";
 import { NodeServices } from "../member/node-services.ts";
 import type { Node } from "../member/node.ts";
@@ -28,11 +29,18 @@ const REFUSED: Partial<Record<keyof NodeOptions, string>> = {
   replicate: "each server holds the groups that it needs; call node.pin to hold more",
 };
 
+/** The feeds of a server. */
+interface FleetFeeds {
+  readonly observer: FeedObserver;
+  /** Called before the role starts. */
+  attach(node: Node, services: NodeServices<FleetRole>): void;
+}
+
 export async function startFleetNode(
   options: NodeOptions,
   journal: SharedJournal,
   signal: AbortSignal | undefined,
-  assembled?: (node: Node, services: NodeServices<FleetRole>) => void,
+  feeds?: FleetFeeds,
 ): Promise<Node> {
   const { fleetPollMs = 20 } = options;
   if (typeof journal?.poll !== "function") throw invalid("fleet must be a shared journal, such as postgresFleet(url)");
@@ -54,7 +62,11 @@ export async function startFleetNode(
     { ...options, ...clients, ...access, storage: store },
     createGroupStore,
     async (parts) => {
-      const services = new NodeServices(store, (hooks, own) => new FleetRole(parts, hooks, own, store, fleetPollMs));
+      const services = new NodeServices(
+        store,
+        (hooks, own) => new FleetRole(parts, hooks, own, store, fleetPollMs),
+        feeds?.observer,
+      );
       const { fleet } = services.role;
       services.fleet = fleet;
       checks.push(...dependsOn.map((id) => fleet.require(id)));
@@ -68,7 +80,7 @@ export async function startFleetNode(
         isReviewed = true;
         if (mistake !== undefined) services.role.driver.notice("SIMILAR_GROUP", mistake);
       });
-      assembled?.(node, services);
+      feeds?.attach(node, services);
       return { node, role: services.role };
     },
     signal,

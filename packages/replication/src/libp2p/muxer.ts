@@ -4,7 +4,7 @@ import { type YamuxMuxerInit, yamux } from "@libp2p/yamux";
 
 /** What a multiplexer of `@libp2p/yamux` has beyond its interface; muxer.test.ts depends on it. */
 interface YamuxMuxer {
-  sendFrame(header: unknown, data?: unknown): boolean;
+  sendFrame: (header: unknown, data?: unknown) => boolean;
 }
 
 /**

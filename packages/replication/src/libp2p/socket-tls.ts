@@ -34,7 +34,7 @@ interface TcpConnection extends MessageStream {
   readonly socket?: unknown;
   readonly readStatus?: unknown;
   /** Ends the socket at once, when the connection is aborted. */
-  sendReset?(): void;
+  sendReset?: () => void;
 }
 
 async function createContext({ privateKey }: TLSComponents): Promise<SecureContext> {

@@ -8,7 +8,7 @@ const PORTION_BYTES = 32 * 1024;
 interface YamuxStream {
   readonly recvWindow: number;
   readonly recvWindowCapacity: number;
-  sendWindowUpdate?(): void;
+  sendWindowUpdate?: () => void;
 }
 
 /**

@@ -2,6 +2,8 @@
 import type { GroupId } from "@coppice/storage";
 import type { SharedJournal } from "@coppice/storage/fleet";
 import type { ShareRows } from "../access/shares.ts";
+import type { GroupEngine } from "../core/group/engine.ts";
+import type { Issued } from "../core/group/incarnation.ts";
 import type { ClientLookups } from "../serving/levels.ts";
 import type { PeerId } from "../transport.ts";
 
@@ -70,6 +72,8 @@ export interface Fleet {
    * client's credential is accepted. Rejects with `STORAGE_FAILED`, `TIMEOUT`, `CLOSED`.
    */
   claimClient(peer: PeerId): Promise<void>;
+  /** Once the commit of some events is done: why the journal has refused one of them, if it has. */
+  refusalOf(engine: GroupEngine, events: readonly Issued[]): Error | undefined;
   /** Frees the claim of a receipt that will not be stored. */
   releaseReceipt(name: string): void;
   /** Calls `fn` when users must connect again: this server has stalled, or the database may have lost writes. Returns how to stop. */

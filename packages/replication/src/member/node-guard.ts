@@ -3,20 +3,30 @@ import type { Dot } from "@coppice/crdt";
 import { callBack } from "../callbacks.ts";
 import type { UserWrite } from "../access/permissions/check.ts";
 import type { Group } from "../core/directory/group.ts";
-import { WriteGuard, type WriteGuardEnvironment } from "../serving/write-guard.ts";
+import { WriteGuard } from "../serving/write-guard.ts";
 import { previews } from "../access/permissions/previews.ts";
 import type { Driver } from "../node/driver.ts";
+import type { FeedObserver } from "./feed-observer.ts";
+import type { Fleet } from "./fleet.ts";
 
 const ATTEMPTS = 3;
 const RETRY_MS = 2000;
 
-export function createGuard(driver: Driver, wrote?: WriteGuardEnvironment["wrote"]): WriteGuard {
+export function createGuard(
+  driver: Driver,
+  feeds: FeedObserver | undefined,
+  fleet: () => Fleet | undefined,
+): WriteGuard {
   const { access, limits, now } = driver.options;
+  const wrote = (group: Group, write: UserWrite, event?: Dot): void => {
+    feeds?.wrote(group, write, event);
+    if (access?.onWrite !== undefined) reportWhenStored(driver, group, write, event, fleet());
+  };
   const { changed } = driver.subscriptions.effects();
   return new WriteGuard({
     checks: access?.checks ?? [],
     groupBytesMax: limits.userGroupBytesMax,
-    wrote: wrote ?? (access?.onWrite && ((...what) => reportWhenStored(driver, ...what))),
+    wrote: feeds === undefined && access?.onWrite === undefined ? undefined : wrote,
     tell(group) {
       driver.core.tellWritten(group);
       const changes = group.engine?.takeChanges(false);
@@ -28,7 +38,7 @@ export function createGuard(driver: Driver, wrote?: WriteGuardEnvironment["wrote
   });
 }
 
-export function reportWhenStored(driver: Driver, group: Group, write: UserWrite, event?: Dot): void {
+export function reportWhenStored(driver: Driver, group: Group, write: UserWrite, event?: Dot, fleet?: Fleet): void {
   const { pipeline } = driver.core;
   const { engine } = group;
   let attempts = 0;
@@ -46,7 +56,7 @@ export function reportWhenStored(driver: Driver, group: Group, write: UserWrite,
     );
   const stored = (): void => {
     // The commit of a fleet also succeeds if it has left the event out.
-    if (engine === undefined || event === undefined || pipeline.refusalOf?.(engine, [event]) === undefined) report();
+    if (engine === undefined || event === undefined || fleet?.refusalOf(engine, [event]) === undefined) report();
   };
   // The commit that ends a failure also stores the writes of the failed ones.
   const wait = (): void => {

@@ -60,8 +60,12 @@ export class NodeInternals {
     const { core, options, storage } = this.#driver;
     withLookups(this.#services.storage);
     this.access = this.#services.access;
-    this.userWrites = this.#services.userWrites ??= new UserWrites(this.#driver, this.#services.guard);
-    this.receipts = this.#services.receipts ??= new Receipts(core, storage, (name) => this.fleet?.releaseReceipt(name));
+    this.userWrites = this.#services.userWrites ??= new UserWrites(
+      this.#driver,
+      this.#services.guard,
+      this.#services.feeds,
+    );
+    this.receipts = this.#services.receipts ??= new Receipts(core, storage, this.#services.fleet);
     this.fleet = this.#services.fleet;
     this.limits = options.limits;
     this.rosters = options.rosters;
@@ -173,7 +177,7 @@ export class NodeInternals {
   }
 
   feeds(): readonly FeedStatus[] {
-    return this.#services.feedStatus?.() ?? [];
+    return this.#services.feeds?.status() ?? [];
   }
 
   backlog(): Backlog {

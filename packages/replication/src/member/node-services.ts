@@ -16,10 +16,10 @@ import type { HeapAdmission } from "../heap/heap-admission.ts";
 import { MemberProtocol } from "../core/member-protocol.ts";
 import type { WriteGuard } from "../serving/write-guard.ts";
 import type { Driver } from "../node/driver.ts";
-import type { FeedStatus } from "../node/feed.ts";
 import { lagsOf, withLags } from "../node/node-reports.ts";
 import type { NodeHooks, Role } from "../node/role.ts";
 import type { AbsentGroups } from "./absent-groups.ts";
+import type { FeedObserver } from "./feed-observer.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MetricsRegistry } from "../metrics.ts";
 import { createGuard } from "./node-guard.ts";
@@ -41,6 +41,8 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare readonly checksums: ContentChecksums;
   declare readonly access: AccessControl;
   declare readonly health: NodeHealth;
+  declare readonly guard: WriteGuard;
+  declare readonly feeds: FeedObserver | undefined;
   /** Of a member with a storage of its own. */
   stored: StoredMembers | undefined;
   absent: AbsentGroups | undefined;
@@ -49,9 +51,6 @@ export class NodeServices<OwnRole extends Role = Role> {
   /** Of a member or a server of a fleet, except in a browser. */
   declare admission: HeapAdmission | undefined;
   declare accounts: Accounts | undefined;
-  /** A node with feeds sets these two before the role starts. */
-  declare guard: WriteGuard;
-  declare feedStatus?: () => readonly FeedStatus[];
   /** Only gateways use these, so `NodeInternals` makes them and pages do not load them. */
   declare receipts: Receipts | undefined;
   declare userWrites: UserWrites | undefined;
@@ -66,8 +65,13 @@ export class NodeServices<OwnRole extends Role = Role> {
   #adopted = 0;
 
   /** @param createRole must not use the services before it returns */
-  constructor(storage: GroupStorage, createRole: (hooks: NodeHooks, services: NodeServices) => OwnRole) {
+  constructor(
+    storage: GroupStorage,
+    createRole: (hooks: NodeHooks, services: NodeServices) => OwnRole,
+    feeds?: FeedObserver,
+  ) {
     this.storage = storage;
+    this.feeds = feeds;
     let members: MemberProtocol | undefined;
     this.role = createRole({ ...this.#hooks(), createRole: (parts) => (members = new MemberProtocol(parts)) }, this);
     const driver = (this.#driver = this.role.driver);
@@ -75,7 +79,7 @@ export class NodeServices<OwnRole extends Role = Role> {
     this.members = members as MemberProtocol;
     this.checksums = new ContentChecksums(driver, storage);
     this.health = new NodeHealth(this);
-    this.guard = createGuard(driver);
+    this.guard = createGuard(driver, feeds, () => this.fleet);
     // A fleet checks a deletion against all that the group holds.
     this.members.isProtected = (group) => this.fleet === undefined && this.guard.protects(group);
     this.access = new AccessControl(options.access, {

@@ -46,7 +46,7 @@ test("the groups arrive, and the source decodes none", async () => {
   const texts = Array.from({ length: COUNT }, (_, index) => "text ".repeat(3 ** index % 100_000));
   const source = await restartedSource(grove, texts);
   const decoded: string[] = [];
-  roleOf(source).driver.core.table.onLoaded = ({ key }) => void decoded.push(key);
+  roleOf(source).driver.core.extensions.push({ loaded: ({ key }) => void decoded.push(key) });
   const copy = await grove.start("copy", ["source"]);
   await copy.caughtUp();
   expect(decoded).toEqual([]);

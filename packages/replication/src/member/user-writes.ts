@@ -15,6 +15,7 @@ import type { Driver } from "../node/driver.ts";
 import { known } from "../node/groups.ts";
 import { hasLifetime } from "../node/settings.ts";
 import { Replica } from "../replica/replica.ts";
+import type { FeedObserver } from "./feed-observer.ts";
 import { reportWhenStored } from "./node-guard.ts";
 
 type AnyReplica = Replica<unknown, unknown, unknown>;
@@ -26,19 +27,19 @@ const REQUEST_BYTES = 1 << 20;
 /** Without a user, as for the tokens of operators, nothing is checked or reported. Refusals throw `WRITE_REFUSED`. */
 export class UserWrites {
   readonly guard: WriteGuard;
-  /** Set by a node with feeds. */
-  onDeleting: ((group: Group, user: User) => void) | undefined;
   readonly #driver: Driver;
+  readonly #feeds: FeedObserver | undefined;
   readonly #imports: Imports;
   readonly #notices = new Bucket(1 / 1000, NOTICES_BURST);
 
-  constructor(driver: Driver, guard: WriteGuard) {
+  constructor(driver: Driver, guard: WriteGuard, feeds: FeedObserver | undefined) {
+    this.#feeds = feeds;
     this.#driver = driver;
     this.guard = guard;
     this.#imports = new Imports(driver, () => this.accounts);
   }
 
-  /** Undefined for a node without users. A node with feeds creates this object before its accounts. */
+  /** Undefined for a node without users. */
   get accounts(): Accounts | undefined {
     return this.guard.budgets as Accounts | undefined;
   }
@@ -224,9 +225,10 @@ export class UserWrites {
     const listener = (changed: string): void => {
       if (changed !== key || groups.get(key)?.phase !== "deleted") return;
       changeListeners.delete(listener);
-      if (user !== undefined) this.onDeleting?.(groups.get(key) as Group, user);
+      const group = groups.get(key) as Group;
+      if (user !== undefined) this.#feeds?.wrote(group, { user, group: group.id, keys: [], isDeletion: true });
     };
-    if (this.onDeleting !== undefined) changeListeners.add(listener);
+    if (this.#feeds !== undefined) changeListeners.add(listener);
     try {
       await remove();
     } finally {

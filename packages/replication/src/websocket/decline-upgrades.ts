@@ -10,7 +10,7 @@ interface Connection {
 
 /** The server's request handler gets the upgrades that `isDeclined` selects, with their headers and their connection unchanged. */
 export function declineUpgrades(
-  server: Server & { shouldUpgradeCallback?(request: IncomingMessage): boolean },
+  server: Server & { shouldUpgradeCallback?: (request: IncomingMessage) => boolean },
   isDeclined: (request: IncomingMessage) => boolean,
 ): void {
   const former = server.shouldUpgradeCallback?.bind(server);

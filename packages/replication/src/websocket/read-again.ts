@@ -8,7 +8,7 @@ interface Head {
 }
 
 interface Server {
-  shouldUpgradeCallback?(request: { readonly headers: Readonly<Record<string, unknown>> }): boolean;
+  shouldUpgradeCallback?: (request: { readonly headers: Readonly<Record<string, unknown>> }) => boolean;
   emit(event: string, socket: unknown): boolean;
 }
 

@@ -2,7 +2,7 @@
 import { invalid } from "../option-checks.ts";
 
 interface Server {
-  emit(event: string | symbol, ...args: unknown[]): boolean;
+  emit: (event: string | symbol, ...args: unknown[]) => boolean;
   address(): unknown;
 }
 
@@ -15,7 +15,6 @@ export function divert<Args extends unknown[]>(
   name: "request" | "upgrade",
   take: (...args: Args) => boolean,
 ): () => void {
-  // oxlint-disable-next-line typescript/unbound-method -- it is called with the server
   const former = server.emit;
   let isActive = true;
   const emit = (event: string | symbol, ...args: unknown[]): boolean =>
