@@ -30,7 +30,7 @@ const POLL_TIMEOUT_MS = 60_000;
 
 /** These replace modules, which vitest can do only in sources. Each gets a process of its own. */
 const MOCKING = [
-  "packages/replication/src/libp2p/certificate.test.ts",
+  "packages/replication/src/transports/libp2p/certificate.test.ts",
   "packages/storage/src/backends/level/indexed-db.test.ts",
   "packages/storage/src/backends/sqlite/sqlite.test.ts",
 ];
@@ -38,14 +38,14 @@ const MOCKING = [
 /** Each gets a process of its own: they change global state, or use clients that redial after their end. */
 const ISOLATED = [
   "packages/replication/src/node/large-groups.test.ts",
-  "packages/replication/src/tabs/tabs.test.ts",
-  "packages/replication/src/client/crowds.test.ts",
+  "packages/replication/src/roles/tabs/tabs.test.ts",
+  "packages/replication/src/roles/client/crowds.test.ts",
   "packages/server/src/http/documents/gathered-cursors.test.ts",
   "test/client-writes/*.test.ts",
   "test/restores/*.test.ts",
   "test/docs/docstring-examples.test.ts",
   "packages/replication/src/node/misuse.test.ts",
-  "packages/replication/src/libp2p/dialler.test.ts",
+  "packages/replication/src/transports/libp2p/dialler.test.ts",
   "packages/storage/src/backends/registry/registry.test.ts",
   "packages/storage/src/platform/platform-browser.test.ts",
   "packages/server/src/http/routes/automerge.test.ts",

@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { join, posix } from "node:path";
 import { parseSync } from "oxc-parser";
-import { LAYERS } from "./layers.mjs";
+import { LAYERS, REPLICATION_FOLDERS } from "./layers.mjs";
 
 const PACKAGES = Object.keys(LAYERS);
 const TEST_FILE = /\.test(-support)?\.ts$/;
@@ -42,7 +42,17 @@ export function objection(file, specifier) {
     : /^(vitest|fast-check)\b|\/testing(\/|$)|\.test-support\./;
   if (forTests.test(specifier)) return "only tests may import this";
   if (!specifier.startsWith(".")) return undefined;
-  return folderObjection(tableOf(name), path, posix.join(posix.dirname(path), specifier));
+  const target = posix.join(posix.dirname(path), specifier);
+  return (
+    (name === "replication" ? orderObjection(path, target) : undefined) ?? folderObjection(tableOf(name), path, target)
+  );
+}
+
+function orderObjection(path, target) {
+  const [own, theirs] = [path, target].map((each) => REPLICATION_FOLDERS.indexOf(each.split("/")[0]));
+  return own >= 0 && theirs > own
+    ? `${REPLICATION_FOLDERS[own]} may not import ${REPLICATION_FOLDERS[theirs]}`
+    : undefined;
 }
 
 function tableOf(name) {

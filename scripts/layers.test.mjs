@@ -1,6 +1,8 @@
-import { dirname } from "node:path";
+import { readFileSync } from "node:fs";
+import { dirname, posix } from "node:path";
 import { expect, test } from "vitest";
 import { findCycle, objection, readImports, specifiersOf } from "./imports.mjs";
+import { REPLICATION_FOLDERS } from "./layers.mjs";
 
 const imports = readImports(dirname(import.meta.dirname));
 
@@ -12,27 +14,40 @@ test("every import of the source follows the table of layers", () => {
     }),
   );
   expect(found).toEqual([]);
-  expect(imports.get("replication/src/create-node.ts")).toContain("./member/node.ts");
+  expect(imports.get("replication/src/create-node.ts")).toContain("./roles/member/node.ts");
 });
 
 test.each([
-  ["replication/src/node/a.ts", "../tabs/holder.ts", "node may not import tabs"],
-  ["replication/src/node/a.ts", "../member/node.ts", "node may not import member"],
-  ["replication/src/node/a.ts", "../create-node.ts", "node may not import create-node.ts"],
-  ["replication/src/client/a.ts", "../member/node.ts", "client may not import member"],
-  ["replication/src/access/a.ts", "../node/driver.ts", "access may not import node"],
-  ["replication/src/access/a.ts", "../tabs/holder.ts", "access may not import tabs"],
-  ["replication/src/websocket/a.ts", "../tabs/holder.ts", "websocket may not import tabs"],
-  ["replication/src/libp2p/pairing/a.ts", "../../core/limits.ts", "libp2p may not import core"],
+  ["replication/src/basics/a.ts", "../transports/credits.ts", "basics may not import transports"],
+  ["replication/src/transports/libp2p/pairing/a.ts", "../../../core/limits.ts", "transports may not import core"],
+  ["replication/src/core/core.ts", "../clients/protocol/link.ts", "core may not import clients"],
+  ["replication/src/clients/access/a.ts", "../../node/driver.ts", "clients may not import node"],
+  ["replication/src/node/a.ts", "../roles/tabs/holder.ts", "node may not import roles"],
+  ["replication/src/roles/member/a.ts", "../../extensions/feeds/authors.ts", "roles may not import extensions"],
+  ["replication/src/core/a.ts", "../transports/credits.ts", "core may not import transports"],
+  [
+    "replication/src/transports/websocket/a.ts",
+    "../libp2p/wire.ts",
+    "transports/websocket may not import transports/libp2p",
+  ],
   ["replication/src/core/sync/a.ts", "../lifecycle/group-table.ts", "core/sync may not import core/lifecycle"],
   ["replication/src/core/sync/a.ts", "../core.ts", "core/sync may not import core/core.ts"],
-  ["replication/src/client/protocol/writes/a.ts", "../../../serving/gate.ts", "client/protocol may not import serving"],
-  ["replication/src/serving/a.ts", "../client/protocol/link.ts", "serving may not import client/protocol"],
-  ["replication/src/core/core.ts", "../client/protocol/link.ts", "core/core.ts may not import client/protocol"],
-  ["replication/src/core/group/a.ts", "../../client/rebase/rebase.ts", "core/group may not import client/rebase"],
-  ["replication/src/core/member-protocol.ts", "../serving/gate.ts", "core/member-protocol.ts may not import serving"],
-  ["replication/src/core/a.ts", "../access/permissions/rules.ts", "core may not import access/permissions"],
-  ["replication/src/client/protocol/a.ts", "../client-role.ts", "client/protocol may not import client"],
+  [
+    "replication/src/clients/protocol/writes/a.ts",
+    "../../serving/gate.ts",
+    "clients/protocol may not import clients/serving",
+  ],
+  ["replication/src/clients/serving/a.ts", "../protocol/link.ts", "clients/serving may not import clients/protocol"],
+  ["replication/src/node/replica/a.ts", "../driver.ts", "node/replica may not import node"],
+  ["replication/src/node/a.ts", "./heap/room.ts", "node may not import node/heap"],
+  ["replication/src/node/a.ts", "../create-node.ts", "node may not import create-node.ts"],
+  ["replication/src/roles/client/a.ts", "../member/node.ts", "roles/client may not import roles/member"],
+  ["replication/src/roles/member/accounts/a.ts", "../node.ts", "roles/member/accounts may not import roles/member"],
+  [
+    "replication/src/roles/unlisted/a.ts",
+    "../../error.ts",
+    "the folder of roles/unlisted/a.ts is not in scripts/layers.mjs",
+  ],
   ["replication/src/error.ts", "./node/driver.ts", ". may not import node"],
   ["replication/src/unlisted/a.ts", "../error.ts", "the folder of unlisted/a.ts is not in scripts/layers.mjs"],
   ["server/src/doctor/a.ts", "../cli/output.ts", "doctor may not import cli"],
@@ -45,13 +60,28 @@ test.each([
   expect(objection(file, specifier)).toBe(reason);
 });
 
+test.each(REPLICATION_FOLDERS)("the README of %s names the folders that it imports", (folder) => {
+  const readme = readFileSync(new URL(`../packages/replication/src/${folder}/README.md`, import.meta.url), "utf8");
+  const named = /It may import ([^.]*)\./.exec(readme.replaceAll("\n", " "))[1];
+  const imported = [...imports]
+    .filter(([file]) => file.startsWith(`replication/src/${folder}/`) && !file.includes(".test"))
+    .flatMap(([file, specifiers]) =>
+      specifiers.map((specifier) => posix.join(posix.dirname(file), specifier).split("/")[2]),
+    );
+  const others = REPLICATION_FOLDERS.filter((other) => other !== folder);
+  expect(others.filter((other) => named.includes(`\`${other}\``))).toEqual(
+    others.filter((other) => imported.includes(other)),
+  );
+});
+
 test("type imports, exports and dynamic imports count", () => {
   const source = 'import type { A } from "a"; export type { B } from "b"; export * from "c"; await import("d");';
   expect(specifiersOf(source)).toEqual(["a", "b", "c", "d"]);
 });
 
 test("the node and its roles have no import cycle, types included", () => {
-  const isOfNode = (file) => /^replication\/src\/(node\/|client\/|member\/|tabs\/|create-)/.test(file);
+  const isOfNode = (file) =>
+    /^replication\/src\/(node\/(?!replica|heap)|roles\/(?!fleet|member\/accounts)|create-)/.test(file);
   expect(findCycle(imports, isOfNode)).toBeUndefined();
   const withCycle = new Map(imports).set("replication/src/node/driver.ts", ["./base-node.ts"]);
   expect(findCycle(withCycle, isOfNode)).toContain("replication/src/node/driver.ts");

@@ -31,7 +31,7 @@ const RULES = {
     [/^replication\/.*(access\/|permissions\/|precheck|#Level$)/, "Permissions and checks"],
     [/^replication\/.*point-in-time/, "Storage tools"],
     [/^replication\/transport\.|^storage\/backend\.|#SharedJournal$/, "Extension interfaces"],
-    [/^replication\/(replica\/|.*#(Presence\w*|BROADCAST_\w+|AckLevel)$)/, "Replicas"],
+    [/^replication\/(node\/replica\/|.*#(Presence\w*|BROADCAST_\w+|AckLevel)$)/, "Replicas"],
     [/^crdt\/(types|list|sealed)\/|^crdt\/.*#(\w+View|\w+Mutator)$/, "Data types"],
     [/^crdt\//, "Extension interfaces"],
     [/^storage\//, "Storage tools"],

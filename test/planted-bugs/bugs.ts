@@ -113,14 +113,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   core(
     "a durable answer does not wait for the sync",
     "persist before publish",
-    "sync/confirmations",
+    "sync/consistency/confirmations",
     "storing.pipeline.whenCommitted(storing.ticketOf(group, true), () => then(true), () => { });",
     "then(true);",
   ),
   core(
     "one answer is enough for any number of replicas",
     "acknowledgement",
-    "sync/acknowledgements",
+    "sync/consistency/acknowledgements",
     ".size >= waiting.replicas)",
     ".size >= 1)",
   ),
@@ -140,7 +140,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     ...core(
       "a reader is told one event too early",
       "session",
-      "sync/catch-up",
+      "sync/consistency/catch-up",
       "group.vector.get(actor)) >= seq;",
       "group.vector.get(actor)) + 1 >= seq;",
     ),
@@ -150,14 +150,20 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     ...replication(
       "a majority is one too few",
       "member reads",
-      "replica/read-barrier",
+      "node/replica/read-barrier",
       "Math.floor(size / 2) + 1 - (size",
       "Math.floor(size / 2) - (size",
     ),
     options: READS,
   },
   {
-    ...replication("a read waits for ever", "waiting", "waiting", "startTimer(timeoutMs,", "startTimer(2 ** 31,"),
+    ...replication(
+      "a read waits for ever",
+      "waiting",
+      "basics/waiting",
+      "startTimer(timeoutMs,",
+      "startTimer(2 ** 31,",
+    ),
     options: READS,
   },
   // The store

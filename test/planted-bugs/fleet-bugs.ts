@@ -3,7 +3,7 @@ import type { PlantedBug } from "./bugs.ts";
 
 const bug = (name: string, oracle: string, file: string, find: string, replace: string): PlantedBug => ({
   name: `fleet: ${name}`,
-  file: file.includes("/") ? file : `replication/dist/fleet/${file}.js`,
+  file: file.includes("/") ? file : `replication/dist/roles/fleet/${file}.js`,
   find,
   replace,
   oracle,

@@ -14,22 +14,34 @@ const ofDevices = (...about: Parameters<typeof bug>): PlantedBug => ({ ...bug(..
 const ofFeeds = (...about: Parameters<typeof bug>): PlantedBug => ({ ...bug(...about), isOfFeeds: true });
 
 export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
-  ofFeeds("a feed reads no stored group at its start", "feed", "feeds/consumer", "if (!isSame)", "if (false)"),
+  ofFeeds(
+    "a feed reads no stored group at its start",
+    "feed",
+    "extensions/feeds/consumer",
+    "if (!isSame)",
+    "if (false)",
+  ),
   ofFeeds(
     "a feed delivers what is not synced",
     "stable feed",
-    "feeds/delivery",
+    "extensions/feeds/delivery",
     "await this.#environment.source.sync();",
     "",
   ),
   ofFeeds(
     "a user's write leaves before its note is synced",
     "feed's users",
-    "feeds/authors",
+    "extensions/feeds/authors",
     '=== "snapshot" || this.#hasMembers()',
     '=== "snapshot"',
   ),
-  ofFeeds("the removal of a part refreshes no key", "early expiry", "expiry/expirer", "&& !refreshed.has(key)", ""),
+  ofFeeds(
+    "the removal of a part refreshes no key",
+    "early expiry",
+    "extensions/expiry/expirer",
+    "&& !refreshed.has(key)",
+    "",
+  ),
   ofDevices(
     "a deletion erases confirmed work that it never saw",
     "unseen work",
@@ -40,14 +52,14 @@ export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
   ofDevices(
     "a deletion records nothing as seen",
     "needless copy",
-    "core/sync/deletion-records",
+    "core/sync/deletions/deletion-records",
     "describeSeen(epoch, vector)",
     "describeSeen(epoch, new VersionVector())",
   ),
   ofDevices(
     "any vector confirms all writes",
     "unsent",
-    "core/sync/stored-confirmations",
+    "core/sync/consistency/stored-confirmations",
     "ownBeyond(vector) - unconfirmed",
     "ownBeyond(vector)",
   ),
@@ -55,11 +67,17 @@ export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
   bug(
     "the phase is stored ahead of the groups",
     "first copy",
-    "member/stored-members",
+    "roles/member/stored-members",
     "copy.write(record, afterGroups)",
     "copy.write(record)",
   ),
-  bug("a peer confirms what it lacks", "handover", "core/sync/handover", "vector.includes(point.vector)", "true"),
+  bug(
+    "a peer confirms what it lacks",
+    "handover",
+    "core/sync/consistency/handover",
+    "vector.includes(point.vector)",
+    "true",
+  ),
   bug(
     "a departed member confirms later writes",
     "handover",

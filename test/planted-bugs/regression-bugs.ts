@@ -14,7 +14,7 @@ const regression = (bug: PlantedBug): PlantedBug => ({
 export const REGRESSION_BUGS: readonly PlantedBug[] = [
   {
     name: "writes that the server holds under other actors displace another user's",
-    file: `${REPLICATION}/client/protocol/writes/own-writes.js`,
+    file: `${REPLICATION}/clients/protocol/writes/own-writes.js`,
     find: "const unheld = held ?",
     replace: "const unheld = false ?",
     test: {
@@ -24,7 +24,7 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "a write that its author's deletion has discarded is acknowledged",
-    file: `${REPLICATION}/client/protocol/writes/awaited-writes.js`,
+    file: `${REPLICATION}/clients/protocol/writes/awaited-writes.js`,
     find: "isEnded && this.#core.notes.hasTies(group)",
     replace: "isEnded",
     test: {
@@ -42,21 +42,21 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "a sum confirms events that it does not have yet",
-    file: `${REPLICATION}/client/protocol/writes/own-writes.js`,
+    file: `${REPLICATION}/clients/protocol/writes/own-writes.js`,
     find: "this.#core.groups.isInSums(group)",
     replace: "true",
     oracle: "confirmation",
   },
   {
     name: "the mark of a document that follows an unmarked write cannot be stored",
-    file: `${REPLICATION}/client/rebase/write-sequence.js`,
+    file: `${REPLICATION}/clients/rebase/write-sequence.js`,
     find: '.replace("-", "_")',
     replace: "",
     oracle: "exception",
   },
   {
     name: "a resumable message keeps naming a predecessor that the server has dropped",
-    file: `${REPLICATION}/client/protocol/writes/sender.js`,
+    file: `${REPLICATION}/clients/protocol/writes/sender.js`,
     find: "uploads.resumable.forget(run);",
     replace: "if (isEarly) uploads.resumable.forget(run);",
     oracle: "delivery",

@@ -1,9 +1,9 @@
 // `createClient`: a node that imports nothing of what only members, servers and operators need.
 import { BaseGroupStore, type GroupStorage, type StorageBackend } from "@coppice/storage";
-import type { CredentialSource } from "./access/access-options.ts";
-import { prepareClient } from "./client/client-role.ts";
-import { GuestBacklog } from "./client/rebase/guest-backlog.ts";
-import { ProvisionalWrites } from "./client/rebase/provisional-writes.ts";
+import type { CredentialSource } from "./clients/access/access-options.ts";
+import { prepareClient } from "./roles/client/client-role.ts";
+import { GuestBacklog } from "./clients/rebase/guest-backlog.ts";
+import { ProvisionalWrites } from "./clients/rebase/provisional-writes.ts";
 import { BY_TIME } from "./core/lifecycle/large-writes.ts";
 import type { CoreRole } from "./core/core-role.ts";
 import type { RoleEnvironment } from "./core/core.ts";
@@ -12,7 +12,7 @@ import { Driver } from "./node/driver.ts";
 import { LocalRole } from "./node/local-role.ts";
 import { COMMON_OPTIONS, type NodeKind, type NodeOptions, type OfMembers, type Widened } from "./node/node-options.ts";
 import { type NodeParts, startAnywhere, startWithStore } from "./node/start-node.ts";
-import { type SignalOptions, checkNames, checkSignal, invalid } from "./option-checks.ts";
+import { type SignalOptions, checkNames, checkSignal, invalid } from "./basics/option-checks.ts";
 
 /** Options of `createClient`: those of `createNode` that concern a client. */
 export interface ClientOptions<Word extends string = never> extends Omit<NodeOptions<Word>, OfMembers> {

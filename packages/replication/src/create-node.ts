@@ -1,21 +1,21 @@
 // `createNode`: chooses the role of a node, and adds what members, servers and operators need.
 import { type GroupStorage, createMemberStore } from "@coppice/storage";
 import { loadExpiry, startServer } from "#fleet";
-import { NodeServices } from "./member/node-services.ts";
-import { validateWriteOptions } from "./access/checks.ts";
-import { prepareClient } from "./client/client-role.ts";
+import { NodeServices } from "./roles/member/node-services.ts";
+import { validateWriteOptions } from "./clients/access/checks.ts";
+import { prepareClient } from "./roles/client/client-role.ts";
 import type { Core } from "./core/core.ts";
-import { MemberInquiries } from "./member/member-inquiries.ts";
-import { MemberRole } from "./member/member-role.ts";
-import { mergeGroup } from "./member/merge-group.ts";
-import { Node } from "./member/node.ts";
-import { tabInquiries } from "./member/tab-inquiries.ts";
-import { withScans } from "./member/tab-scans.ts";
+import { MemberInquiries } from "./roles/member/member-inquiries.ts";
+import { MemberRole } from "./roles/member/member-role.ts";
+import { mergeGroup } from "./roles/member/merge-group.ts";
+import { Node } from "./roles/member/node.ts";
+import { tabInquiries } from "./roles/member/tab-inquiries.ts";
+import { withScans } from "./roles/member/tab-scans.ts";
 import type { LocalRole } from "./node/local-role.ts";
 import { type NodeKind, type NodeOptions, type Widened, checkNodeOptions, hasExpiry } from "./node/node-options.ts";
 import { resolveStorage } from "./node/node-storage.ts";
 import { type NodeParts, startAnywhere, startNode } from "./node/start-node.ts";
-import { type SignalOptions, checkSignal, invalid } from "./option-checks.ts";
+import { type SignalOptions, checkSignal, invalid } from "./basics/option-checks.ts";
 
 /**
  * Starts a node: opens its storage, lists the stored groups and starts the transport. Groups are loaded on demand.

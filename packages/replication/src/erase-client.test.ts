@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { BaseNode } from "./node/base-node.ts";
 import { notes } from "./node/nodes.test-support.ts";
 import { saveState } from "./node/save-state.ts";
-import { Application } from "./client/clients.test-support.ts";
+import { Application } from "./roles/client/clients.test-support.ts";
 import { eraseClient } from "./erase-client.ts";
 
 const ID = ["notes", "n1"];

@@ -7,8 +7,8 @@ import { type BaseNode, openRole } from "./node/base-node.ts";
 import { isErasable } from "./node/node-storage.ts";
 import { saveState } from "./node/save-state.ts";
 import { startOptions } from "./node/start-node.ts";
-import { type OptionNames, type SignalOptions, checkNames, invalid } from "./option-checks.ts";
-import type { SupersededGroup } from "./replica/superseded.ts";
+import { type OptionNames, type SignalOptions, checkNames, invalid } from "./basics/option-checks.ts";
+import type { SupersededGroup } from "./node/replica/superseded.ts";
 
 /** Options of `eraseClient`. */
 export interface EraseOptions extends SignalOptions {

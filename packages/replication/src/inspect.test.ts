@@ -7,10 +7,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Application } from "./client/clients.test-support.ts";
+import { Application } from "./roles/client/clients.test-support.ts";
 import { type BaseNode, checkEntries, createNode, inspect } from "./index.ts";
 import { internalsOf } from "./internal.ts";
-import { silentLogger } from "./logger.ts";
+import { silentLogger } from "./basics/logger.ts";
 
 const map = lwwMap<string>();
 const [ID, SERVER] = [["notes", "ann"], "memory:/server-clients"];

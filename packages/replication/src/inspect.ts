@@ -1,16 +1,16 @@
 // `inspect`: how each group of a node stands, in words. Nothing else imports this module.
 import { decodeGroupKey, encodeGroupId, formatGroupId } from "@coppice/storage";
-import { nextStep } from "./client/protocol/writes/next-step.ts";
+import { nextStep } from "./clients/protocol/writes/next-step.ts";
 import type { Level } from "./core/wire/messages.ts";
-import { FIRST_SERIAL, FIRST_UNREAD_SERIAL } from "./replica/copy-serials.ts";
+import { FIRST_SERIAL, FIRST_UNREAD_SERIAL } from "./node/replica/copy-serials.ts";
 import { type BaseNode, openRole } from "./node/base-node.ts";
 import { type GroupFacts, groupFacts } from "./node/group-facts.ts";
 import type { Role, SaveFacts } from "./node/role.ts";
 import { saveFacts } from "./node/unsent-groups.ts";
-import { invalid } from "./option-checks.ts";
-import type { SupersededGroup } from "./replica/superseded.ts";
-import { readSpaceRecords, spaceNodes } from "./spaces/records.ts";
-import type { TabDriver } from "./tabs/tab-driver.ts";
+import { invalid } from "./basics/option-checks.ts";
+import type { SupersededGroup } from "./node/replica/superseded.ts";
+import { readSpaceRecords, spaceNodes } from "./extensions/spaces/records.ts";
+import type { TabDriver } from "./roles/tabs/tab-driver.ts";
 
 /** What keeps a group from sending or receiving writes. `docs/reference/nodes.md` has the remedy for each. */
 export type WaitingFor =

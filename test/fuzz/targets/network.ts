@@ -123,7 +123,7 @@ interface Wire {
 /** A stream of libp2p: cut into chunks anywhere, it says the same. */
 async function streamTarget(): Promise<Target> {
   const { FrameReader, decodeDecision, decodeHello, encodeFrames, encodeHello } = await internal<Wire>(
-    "replication/dist/libp2p/wire.js",
+    "replication/dist/transports/libp2p/wire.js",
   );
   const hello = encodeHello("00112233445566ff", ["/ip4/127.0.0.1/tcp/1", "/ip6/::1/tcp/2"]);
   const frame = (type: number, body: Uint8Array): Uint8Array => encodeFrames([{ type, body }], 4 + body.length);

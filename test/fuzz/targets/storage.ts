@@ -33,7 +33,7 @@ interface Kind {
   encode?(record: never): Uint8Array;
 }
 
-const sealedModule = (): Promise<Sealed> => internal<Sealed>("storage/dist/sealed.js");
+const sealedModule = (): Promise<Sealed> => internal<Sealed>("storage/dist/checksum.js");
 
 /** The record under its seal: inputs are sealed anew, or none of them would be read. */
 async function recordTarget({ name, seeds, place = PLACE, decode, encode }: Kind): Promise<Target> {

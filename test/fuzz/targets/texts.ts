@@ -18,7 +18,7 @@ interface SessionTokens {
 /** Session tokens, under their Base64url: inputs are the bytes, or the text itself. */
 async function sessionTokenTarget(): Promise<Target> {
   const { decodeSessionToken, encodeSessionToken } = await internal<SessionTokens>(
-    "replication/dist/replica/session-token.js",
+    "replication/dist/node/replica/session-token.js",
   );
   const vector = new VersionVector([[createActor(new Uint8Array(8).fill(1), new Uint8Array(8).fill(2)), 7]]);
   const seeds = [new Map(), new Map([["sa!", { epoch: 1, vector }]])].map((points) => encodeSessionToken(points));
@@ -43,7 +43,7 @@ async function inviteTarget(): Promise<Target> {
   const { formatInvite, parseInvite } = await internal<{
     formatInvite(invite: object): string;
     parseInvite(text: string): { readonly code: Uint8Array };
-  }>("replication/dist/libp2p/pairing/invite-text.js");
+  }>("replication/dist/transports/libp2p/pairing/invite-text.js");
   const invite = { addresses: ["/ip4/127.0.0.1/tcp/1"], domains: ["a"], networkKey: "k", expiresAt: 1e12 };
   const text = formatInvite({ ...invite, code: new Uint8Array(38) });
   const prefix = text.slice(0, text.indexOf(".") + 1);
@@ -96,7 +96,7 @@ async function repoTarget(): Promise<Target> {
 /** Addresses that peers tell of. */
 async function addressTarget(): Promise<Target> {
   const { parseHint } = await internal<{ parseHint(text: string): { toString(): string } | undefined }>(
-    "replication/dist/libp2p/address.js",
+    "replication/dist/transports/libp2p/address.js",
   );
   const texts = ["/ip4/127.0.0.1/tcp/4001", "/dns4/example.org/tcp/1/ws", "/ip6/::1/tcp/4001/p2p/12D3KooW"];
   return {
@@ -116,7 +116,7 @@ async function introductionsTarget(): Promise<Target> {
   const { decodeIntroductions, encodeIntroductions } = await internal<{
     decodeIntroductions(bytes: Uint8Array): object;
     encodeIntroductions(told: object): Uint8Array;
-  }>("replication/dist/libp2p/introductions.js");
+  }>("replication/dist/transports/libp2p/introductions.js");
   const roll = [{ peer: "12D3KooWx", at: 1_800_000_000_000, isRemoved: true, label: "ü" }];
   return {
     name: "introductions",
@@ -137,7 +137,7 @@ async function networkKeyTarget(): Promise<Target> {
   const { createNetworkKey, parseNetworkKey } = await internal<{
     createNetworkKey(): string;
     parseNetworkKey(key: string): Uint8Array;
-  }>("replication/dist/libp2p/network-key.js");
+  }>("replication/dist/transports/libp2p/network-key.js");
   return {
     name: "network-key",
     seeds: [bytesOf(createNetworkKey()), bytesOf("ab".repeat(32))],

@@ -14,11 +14,13 @@ export const MAP: ReturnType<typeof lwwMap<boolean>> = lwwMap<boolean>();
 
 const { LinkTransport } = await internal<{
   LinkTransport: new (options: object, open: (context: unknown, gate: Gate) => Promise<Host>) => Transport;
-}>("replication/dist/libp2p/link-transport.js");
+}>("replication/dist/transports/libp2p/link-transport.js");
 const { checkPeerOptions } = await internal<{ checkPeerOptions: (options: object, parse: unknown) => object }>(
-  "replication/dist/libp2p/link-options.js",
+  "replication/dist/transports/libp2p/link-options.js",
 );
-const { parseAnyAddress } = await internal<{ parseAnyAddress: unknown }>("replication/dist/libp2p/address.js");
+const { parseAnyAddress } = await internal<{ parseAnyAddress: unknown }>(
+  "replication/dist/transports/libp2p/address.js",
+);
 
 /** What the oracles read of a space beside its interface. */
 export interface Inside extends Space {

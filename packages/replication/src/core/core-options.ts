@@ -3,7 +3,7 @@ import type { GroupCommit, GroupId } from "@coppice/storage";
 import type { Link, PeerId } from "../transport.ts";
 import type { Run } from "./events/run.ts";
 import type { Durability, Superseded } from "./lifecycle/commit-pipeline.ts";
-import type { Rosters } from "./sync/closed-membership.ts";
+import type { Rosters } from "./sync/collection/closed-membership.ts";
 import type { Peer } from "./peers/peer.ts";
 import type { Feature } from "./wire/features.ts";
 import type { Checksums } from "./wire/messages.ts";

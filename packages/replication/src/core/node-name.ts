@@ -1,5 +1,5 @@
 import { type Actor, actorNode } from "@coppice/crdt";
-import { bytesToHex, sha256, utf8ToBytes } from "../bytes.ts";
+import { bytesToHex, sha256, utf8ToBytes } from "../basics/bytes.ts";
 import type { PeerId } from "../transport.ts";
 
 /** The 8 bytes that stand for a node in its actors. */

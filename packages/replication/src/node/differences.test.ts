@@ -2,7 +2,7 @@
 import { CrdtError } from "@coppice/crdt";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, test } from "vitest";
-import { Application } from "../client/clients.test-support.ts";
+import { Application } from "../roles/client/clients.test-support.ts";
 import { type BaseNode, roleOf } from "./base-node.ts";
 import { ID, KINDS, type Kind, UNTIMED, edit, fill, keysOf } from "./large-group.test-support.ts";
 import type { NodeOptions } from "./node-options.ts";

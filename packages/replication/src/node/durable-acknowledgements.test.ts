@@ -3,10 +3,10 @@ import { createActor, gCounter } from "@coppice/crdt";
 import { encodeGroupId } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { expect, test, vi } from "vitest";
-import { Application } from "../client/clients.test-support.ts";
-import { NO_POINT } from "../core/sync/member-reads.ts";
+import { Application } from "../roles/client/clients.test-support.ts";
+import { NO_POINT } from "../core/sync/consistency/member-reads.ts";
 import { encodeMessage } from "../core/wire/message-codec.ts";
-import { unchangedWrite } from "../replica/open-write.ts";
+import { unchangedWrite } from "./replica/open-write.ts";
 import { openRole } from "./base-node.ts";
 import { Ghost, Grove, gossip, increments } from "./nodes.test-support.ts";
 

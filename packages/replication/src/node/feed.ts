@@ -1,4 +1,4 @@
-// What a node needs of a change feed. The code is in `feeds/`, which only nodes with feeds load.
+// What a node needs of a change feed. The code is in `extensions/feeds`, which only nodes with feeds load.
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { GroupId } from "@coppice/storage";
 import type { BaseNode } from "./base-node.ts";

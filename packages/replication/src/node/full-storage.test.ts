@@ -5,7 +5,7 @@ import { createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { readOutbox } from "../client/stored-outbox.ts";
+import { readOutbox } from "../roles/client/stored-outbox.ts";
 import { type BaseNode, type ReplicaOf, createClient, createMemoryNetwork, createNode, saveState } from "../index.ts";
 
 const map = lwwMap<Uint8Array>();

@@ -1,5 +1,5 @@
 // What only the node that has the store knows about its groups. Every leader tab has this code, so it interprets nothing.
-import type { OwnWrites } from "../client/protocol/writes/own-writes.ts";
+import type { OwnWrites } from "../clients/protocol/writes/own-writes.ts";
 import type { Driver } from "./driver.ts";
 import { tryToLoad } from "./groups.ts";
 

@@ -2,7 +2,7 @@ import { type GroupId, encodeDomainPrefixes, encodeGroupId, encodeGroupPrefix } 
 import type { GroupView } from "../core/directory/group.ts";
 import type { Groups } from "../core/directory/group-directory.ts";
 import { selectionOf } from "../core/directory/selections.ts";
-import { checkNames } from "../option-checks.ts";
+import { checkNames } from "../basics/option-checks.ts";
 
 /** Selects and orders groups. */
 export interface GroupListOptions {

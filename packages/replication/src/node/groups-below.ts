@@ -1,9 +1,9 @@
-// Replicates and lists the groups below an id, as tables do. For a node that may be a tab, see `tabs/through-holder.ts`.
+// Replicates and lists the groups below an id, as tables do. For a node that may be a tab, see `roles/tabs/through-holder.ts`.
 import { type GroupId, domainOf, encodeGroupPrefix } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
 import type { Peer } from "../core/peers/peer.ts";
 import { Listing, isFetchingFrom } from "../core/sync/listing.ts";
-import type { ReadLevel } from "../core/sync/member-reads.ts";
+import type { ReadLevel } from "../core/sync/consistency/member-reads.ts";
 import type { Driver } from "./driver.ts";
 import { ALONE_AFTER_MS } from "./peer-waits.ts";
 import type { Role } from "./role.ts";

@@ -3,7 +3,7 @@ import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
 import type { Group } from "../core/directory/group.ts";
 import { ReplicationError } from "../error.ts";
-import { checkLoaded } from "../replica/group-host.ts";
+import { checkLoaded } from "./replica/group-host.ts";
 import type { Driver } from "./driver.ts";
 
 /** A group that is known here. Throws `UNKNOWN_GROUP`. */

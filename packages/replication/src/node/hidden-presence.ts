@@ -1,12 +1,12 @@
 // Presence states of a layer above, which programs do not see. Each is the byte 0xff and the layer's own bytes.
 import { equals } from "uint8arrays/equals";
-import { concatBytes } from "../bytes.ts";
+import { concatBytes } from "../basics/bytes.ts";
 import { PRESENCE_BYTES_MAX } from "../core/wire/messages.ts";
 import { ReplicationError } from "../error.ts";
 import type { Role } from "./role.ts";
 import { encodeGroupId } from "@coppice/storage";
 import type { PeerId } from "../transport.ts";
-import { Replica } from "../replica/replica.ts";
+import { Replica } from "./replica/replica.ts";
 
 /** No value begins with it, so `Presence.states` skips these states, in every release. */
 const MARK = 0xff;

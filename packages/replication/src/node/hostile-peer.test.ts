@@ -7,7 +7,7 @@ import { GroupTransaction } from "../core/events/group-transaction.ts";
 import type { Message } from "../core/wire/messages.ts";
 import type { Run } from "../core/events/run.ts";
 import { RunBuilder } from "../core/events/run-builder.ts";
-import type { Node } from "../member/node.ts";
+import type { Node } from "../roles/member/node.ts";
 import { Ghost, Grove, gossip, increments, notes } from "./nodes.test-support.ts";
 import { afterDelivery } from "./stopped-clock.test-support.ts";
 

@@ -1,7 +1,7 @@
 import { type Actor, gCounter, parseActor } from "@coppice/crdt";
 import { memoryStorage } from "@coppice/storage";
 import { describe, expect, it } from "vitest";
-import type { Node } from "../member/node.ts";
+import type { Node } from "../roles/member/node.ts";
 import { Ghost, Grove, gossip, increments } from "./nodes.test-support.ts";
 
 const OTHER = parseActor("0".repeat(31).concat("1"));

@@ -4,8 +4,8 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { VersionVector } from "@coppice/crdt";
 import { nextTurn } from "@coppice/storage/basics";
 import { DEFAULT_LIMITS, assumedMessageBytesMax } from "../core/limits.ts";
-import type { Node } from "../member/node.ts";
-import { NodeInternals } from "../member/node-internals.ts";
+import type { Node } from "../roles/member/node.ts";
+import { NodeInternals } from "../roles/member/node-internals.ts";
 import { Ghost, Grove, altered, notes } from "./nodes.test-support.ts";
 
 /** With these, a group of 2 000 keys is large. */

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { nextTurn } from "@coppice/storage/basics";
-import type { Node } from "../member/node.ts";
+import type { Node } from "../roles/member/node.ts";
 import { Grove, notes } from "./nodes.test-support.ts";
 
 const GROUPS = 600;

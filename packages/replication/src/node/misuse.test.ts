@@ -2,7 +2,7 @@ import { gCounter } from "@coppice/crdt";
 import { memoryStorage } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, it } from "vitest";
-import { createMemoryNetwork } from "../memory/memory-transport.ts";
+import { createMemoryNetwork } from "../transports/memory/memory-transport.ts";
 import type { NodeOptions } from "./node-options.ts";
 import type { Notice } from "./settings.ts";
 import { Grove } from "./nodes.test-support.ts";

@@ -12,8 +12,8 @@ import type { SharedJournal } from "@coppice/storage/fleet";
 import type { Durability, Publish } from "../core/lifecycle/commit-pipeline.ts";
 import { DEFAULT_LIMITS, type Limits } from "../core/limits.ts";
 import type { Feed } from "./feed.ts";
-import { type Logger, silentLogger, checkLogger } from "../logger.ts";
-import { type OptionNames, checkInterval, checkNames, checkStrings, invalid } from "../option-checks.ts";
+import { type Logger, silentLogger, checkLogger } from "../basics/logger.ts";
+import { type OptionNames, checkInterval, checkNames, checkStrings, invalid } from "../basics/option-checks.ts";
 import type { PeerId, Transport } from "../transport.ts";
 import type { BaseNode } from "./base-node.ts";
 import type { FindKeys, MergeGroup } from "./driver.ts";
@@ -29,7 +29,7 @@ import {
 import type { NodeStorage } from "./node-storage.ts";
 import { noticeListener } from "./default-notices.ts";
 import { selectionOf } from "../core/directory/selections.ts";
-import { type Access, type CredentialSource, checkAccess, checkCredentials } from "../access/access-options.ts";
+import { type Access, type CredentialSource, checkAccess, checkCredentials } from "../clients/access/access-options.ts";
 
 /**
  * `string` for `string`, and `never` for a literal. It lets a node take policies from a variable, where a word such as `at-once`

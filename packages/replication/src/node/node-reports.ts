@@ -6,7 +6,7 @@ import type { Group } from "../core/directory/group.ts";
 import type { Peer } from "../core/peers/peer.ts";
 import type { Verdict } from "../core/sync/verification.ts";
 import type { PeerId } from "../transport.ts";
-import type { WaitOptions } from "../waiting.ts";
+import type { WaitOptions } from "../basics/waiting.ts";
 
 /** A connected peer, as this node sees it. */
 export interface PeerStatus {

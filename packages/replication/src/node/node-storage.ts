@@ -8,7 +8,7 @@ import {
 } from "@coppice/storage";
 import { storageOf } from "@coppice/storage";
 import type { StorageTarget } from "@coppice/storage/registry";
-import { invalid } from "../option-checks.ts";
+import { invalid } from "../basics/option-checks.ts";
 
 /** The option `storage` of a node. A URI or an options object needs an import of `coppice/registry`. */
 export type NodeStorage = StorageBackend | GroupStorage | StorageTarget | string;

@@ -7,8 +7,12 @@ import { decodeAnyMessage, encodeAnyMessage } from "../core/wire/member-codec.ts
 import { type Message, PROTOCOL_VERSION } from "../core/wire/messages.ts";
 import type { Dependency, Run } from "../core/events/run.ts";
 import { RunBuilder } from "../core/events/run-builder.ts";
-import { type MemoryNetwork, type MemoryNetworkOptions, createMemoryNetwork } from "../memory/memory-transport.ts";
-import type { Node } from "../member/node.ts";
+import {
+  type MemoryNetwork,
+  type MemoryNetworkOptions,
+  createMemoryNetwork,
+} from "../transports/memory/memory-transport.ts";
+import type { Node } from "../roles/member/node.ts";
 import type { NodeOptions } from "./node-options.ts";
 import type { Notice } from "./settings.ts";
 import type { Link, Transport } from "../transport.ts";

@@ -1,10 +1,10 @@
 import { gCounter } from "@coppice/crdt";
 import { encodeGroupId } from "@coppice/storage";
 import { describe, expect, it, vi } from "vitest";
-import { Application } from "../client/clients.test-support.ts";
+import { Application } from "../roles/client/clients.test-support.ts";
 import { membersOf } from "../core/member-protocol.ts";
 import { internalsOf } from "../internal.ts";
-import type { Node } from "../member/node.ts";
+import type { Node } from "../roles/member/node.ts";
 import { roleOf } from "./base-node.ts";
 import { Ghost, Grove, gate } from "./nodes.test-support.ts";
 import { ALONE_AFTER_MS } from "./peer-waits.ts";

@@ -2,8 +2,8 @@
 import { abortable } from "@coppice/storage/basics";
 import type { Group } from "../core/directory/group.ts";
 import type { Peer } from "../core/peers/peer.ts";
-import { waitFor } from "../waiting.ts";
-import { Watchers } from "../watchers.ts";
+import { waitFor } from "../basics/waiting.ts";
+import { Watchers } from "../basics/watchers.ts";
 import type { Driver } from "./driver.ts";
 
 /** A node without a link to a peer with the same interest counts as alone this long after its start, unless it is connecting. */

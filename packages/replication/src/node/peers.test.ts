@@ -2,7 +2,7 @@ import { getEventListeners } from "node:events";
 import { gCounter } from "@coppice/crdt";
 import { createGroupStore, memoryStorage } from "@coppice/storage";
 import { describe, expect, it } from "vitest";
-import type { Node } from "../member/node.ts";
+import type { Node } from "../roles/member/node.ts";
 import { Ghost, Grove } from "./nodes.test-support.ts";
 import { afterDelivery, stoppedClock } from "./stopped-clock.test-support.ts";
 

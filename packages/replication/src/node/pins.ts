@@ -1,11 +1,11 @@
 import { type GroupId, type BaseGroupStorage, StorageError, formatGroupId, groupKeyPrefixes } from "@coppice/storage";
-import { decodeJson, encodeJson } from "../bytes.ts";
+import { decodeJson, encodeJson } from "../basics/bytes.ts";
 import { isPrefix, selectionOf } from "../core/directory/selections.ts";
 import type { Group } from "../core/directory/group.ts";
 import { ReplicationError } from "../error.ts";
-import { invalid } from "../option-checks.ts";
-import { writeSecret } from "../secrets.ts";
-import { whileOpen } from "../waiting.ts";
+import { invalid } from "../basics/option-checks.ts";
+import { writeSecret } from "../basics/secrets.ts";
+import { whileOpen } from "../basics/waiting.ts";
 import type { Driver } from "./driver.ts";
 
 /** The small files that list selections, as JSON: those that are replicated, and those whose copies only stay. */

@@ -1,13 +1,13 @@
 // Runs checks on a node's own writes, so that they fail before a server sees them.
 import { isEqualValue } from "@coppice/crdt";
-import { validateChecks } from "../access/checks.ts";
-import { type Check, reasonOf } from "../access/permissions/check.ts";
-import type { User } from "../access/permissions/rules.ts";
+import { validateChecks } from "../clients/access/checks.ts";
+import { type Check, reasonOf } from "../clients/access/permissions/check.ts";
+import type { User } from "../clients/access/permissions/rules.ts";
 import { selectionOf } from "../core/directory/selections.ts";
 import type { GroupEngine } from "../core/group/engine.ts";
 import { ReplicationError } from "../error.ts";
-import { type OptionNames, checkNames, invalid } from "../option-checks.ts";
-import { type Precheck, prechecks } from "../replica/group-host.ts";
+import { type OptionNames, checkNames, invalid } from "../basics/option-checks.ts";
+import { type Precheck, prechecks } from "./replica/group-host.ts";
 import { type BaseNode, roleOf } from "./base-node.ts";
 
 /** Options of {@link precheck}. */

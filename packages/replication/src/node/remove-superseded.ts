@@ -1,9 +1,9 @@
 import { type BaseGroupStorage, type GroupId, type SupersededState, encodeGroupId } from "@coppice/storage";
-import type { ProvisionalWrites } from "../client/rebase/provisional-writes.ts";
+import type { ProvisionalWrites } from "../clients/rebase/provisional-writes.ts";
 import type { Core } from "../core/core.ts";
-import { roundPrefix } from "../client/rebase/set-aside-writes.ts";
-import { baseNoteName, baseOf } from "../client/rebase/state-patches.ts";
-import { findSuperseded } from "../replica/superseded.ts";
+import { roundPrefix } from "../clients/rebase/set-aside-writes.ts";
+import { baseNoteName, baseOf } from "../clients/rebase/state-patches.ts";
+import { findSuperseded } from "./replica/superseded.ts";
 import type { SetAside } from "./set-aside.ts";
 
 /** Options of `Node.removeSuperseded`. */

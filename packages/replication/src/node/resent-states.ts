@@ -1,7 +1,7 @@
 // A document keeps showing edits that were set aside for lack of write access, and sends them when that returns.
 import { type VersionVector, rebaserOf } from "@coppice/crdt";
 import type { Group } from "../core/directory/group.ts";
-import { describe, keptStates } from "../replica/superseded.ts";
+import { describe, keptStates } from "./replica/superseded.ts";
 import { type RemovalEnvironment, removeSuperseded } from "./remove-superseded.ts";
 
 /** Removes the states whose edits are all in stored events again. An application that restored one would double its text. */

@@ -11,7 +11,7 @@ import {
 import { encodeGroupId } from "@coppice/storage";
 import { describe, expect, it } from "vitest";
 import { Ghost, Grove } from "./nodes.test-support.ts";
-import type { Replica } from "../replica/replica.ts";
+import type { Replica } from "./replica/replica.ts";
 
 const counts = orMap(gCounter);
 const options = { types: [counts], rosters: { shop: ["a", "b", "c"] } };

@@ -3,13 +3,13 @@ import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage
 import type { Groups } from "../core/directory/group-directory.ts";
 import { selectionOf } from "../core/directory/selections.ts";
 import { checkFunction } from "../error.ts";
-import { type Layered, isLayered } from "../replica/layer.ts";
-import { Replica } from "../replica/replica.ts";
+import { type Layered, isLayered } from "./replica/layer.ts";
+import { Replica } from "./replica/replica.ts";
 import { type BaseNode, openRole } from "./base-node.ts";
 import type { Role, SaveFacts } from "./role.ts";
 import { countSetAside } from "./set-aside-count.ts";
 import { saveFacts } from "./unsent-groups.ts";
-import { type RefusalCode, codeOfReason } from "../client/common/refusal-reasons.ts";
+import { type RefusalCode, codeOfReason } from "../clients/common/refusal-reasons.ts";
 
 export interface SaveState {
   /**

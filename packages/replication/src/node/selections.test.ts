@@ -1,7 +1,7 @@
 import { VersionVector, createActor, gCounter } from "@coppice/crdt";
 import { type GroupStorage, createGroupStore, encodeGroupId, memoryStorage } from "@coppice/storage";
 import { describe, expect, it } from "vitest";
-import type { Node } from "../member/node.ts";
+import type { Node } from "../roles/member/node.ts";
 import { Ghost, Grove, altered, gossip, increments, notes } from "./nodes.test-support.ts";
 
 const DURABLE = { durable: true, sync: true };

@@ -1,7 +1,7 @@
 // Keeps the list of a node's superseded states in memory, for the save state.
 import { type BaseGroupStorage, type SupersededState, encodeGroupId } from "@coppice/storage";
 import type { Groups } from "../core/directory/group-directory.ts";
-import { awaitsKey, isCopy } from "../replica/copy-serials.ts";
+import { awaitsKey, isCopy } from "./replica/copy-serials.ts";
 
 type StateName = Pick<SupersededState, "id" | "epoch" | "serial">;
 

@@ -1,11 +1,11 @@
 // The options of a running node, checked and with their defaults.
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, domainOf, encodeGroupId, groupKeyPrefixes } from "@coppice/storage";
-import type { Access, CredentialSource } from "../access/access-options.ts";
+import type { Access, CredentialSource } from "../clients/access/access-options.ts";
 import type { Durability, Publish } from "../core/lifecycle/commit-pipeline.ts";
 import type { Limits } from "../core/limits.ts";
 import { ReplicationError } from "../error.ts";
-import type { Logger } from "../logger.ts";
+import type { Logger } from "../basics/logger.ts";
 import type { PeerId, Transport } from "../transport.ts";
 
 /** A report of a background event, for operators. */

@@ -2,9 +2,9 @@
 import { createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, test } from "vitest";
-import { Application } from "../client/clients.test-support.ts";
+import { Application } from "../roles/client/clients.test-support.ts";
 import { createNode } from "../create-node.ts";
-import { createMemoryNetwork } from "../memory/memory-transport.ts";
+import { createMemoryNetwork } from "../transports/memory/memory-transport.ts";
 import { type BaseNode, roleOf } from "./base-node.ts";
 import { ID, KINDS, UNTIMED, edit, fill, keysOf, meter, noise } from "./large-group.test-support.ts";
 import type { NodeOptions } from "./node-options.ts";

@@ -1,6 +1,6 @@
 // Waits for as long as the content of open groups is crossing a link.
 import { TransferWatch } from "../core/peers/transfer-watch.ts";
-import { pause } from "../waiting.ts";
+import { pause } from "../basics/waiting.ts";
 import type { Driver } from "./driver.ts";
 
 const LOOK_MS = 250;

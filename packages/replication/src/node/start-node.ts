@@ -1,11 +1,11 @@
 // How a node starts: storage, transports, role, catalogue, clock.
 import type { BaseGroupStorage, GroupStorage } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
-import { bytesToHex, randomBytes } from "../bytes.ts";
+import { bytesToHex, randomBytes } from "../basics/bytes.ts";
 import { isFullError } from "../core/lifecycle/full-storage.ts";
 import { isRandomId } from "../core/node-name.ts";
-import { loadIdentity } from "../identity.ts";
-import { invalid } from "../option-checks.ts";
+import { loadIdentity } from "../basics/identity.ts";
+import { invalid } from "../basics/option-checks.ts";
 import type { TransportContext } from "../transport.ts";
 import type { BaseNode } from "./base-node.ts";
 import type { DriverParts, FindKeys } from "./driver.ts";

@@ -2,9 +2,9 @@
 import { gCounter } from "@coppice/crdt";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { expect, test, vi } from "vitest";
-import { Application } from "../client/clients.test-support.ts";
+import { Application } from "../roles/client/clients.test-support.ts";
 import { createNode } from "../create-node.ts";
-import { createMemoryNetwork } from "../memory/memory-transport.ts";
+import { createMemoryNetwork } from "../transports/memory/memory-transport.ts";
 import { roleOf } from "./base-node.ts";
 import { UploadWatch } from "./files/upload-watch.ts";
 import { saveState } from "./save-state.ts";

@@ -1,13 +1,13 @@
 // The core as simulations construct it: a member, unless its options make it a client.
 import type { StoredGroup } from "@coppice/storage";
-import { type ClientRoleEnvironment, ServerLink } from "../client/protocol/link.ts";
+import { type ClientRoleEnvironment, ServerLink } from "../clients/protocol/link.ts";
 import type { CoreOptions as BaseOptions } from "../core/core-options.ts";
 import { Core as BaseCore } from "../core/core.ts";
 import { ChangeLog } from "../core/directory/change-log.ts";
 import { addReleasedMethods } from "../core/group/released-engine.ts";
 import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol, type ServingEnvironment, membersOf } from "../core/member-protocol.ts";
-import { type ClientProtocol, clientsOf } from "../serving/protocol.ts";
+import { type ClientProtocol, clientsOf } from "../clients/serving/protocol.ts";
 
 export interface CoreOptions extends BaseOptions {
   /** Makes this node a client of the one peer that it links to; needs `selections`. */

@@ -3,8 +3,8 @@ import type { AnyCrdtType } from "@coppice/crdt";
 import type { Core } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
 import type { ReleasedEngine } from "../core/group/released-engine.ts";
-import { GroupHost as BaseHost, type HostEnvironment as BaseEnvironment } from "../replica/group-host.ts";
-import type { GroupSubscriptions } from "../replica/subscriptions.ts";
+import { GroupHost as BaseHost, type HostEnvironment as BaseEnvironment } from "../node/replica/group-host.ts";
+import type { GroupSubscriptions } from "../node/replica/subscriptions.ts";
 
 export interface HostEnvironment extends BaseEnvironment, GroupSubscriptions {}
 

@@ -13,7 +13,7 @@ import { Reader, VersionVector, type Writer } from "@coppice/crdt";
 import { CODEC_DEFLATE } from "#platform";
 import { StorageError } from "../error.ts";
 import { decodeGroupKey } from "../group-id.ts";
-import { checkSeal, decodeSealed, recordWriter, seal } from "../sealed.ts";
+import { checkSeal, decodeSealed, recordWriter, seal } from "../checksum.ts";
 import { readFacts, readHistory, writeFacts, writeHistory } from "../store/formats/group-meta.ts";
 import { packBody, readPackedBody, unpackBody, writePackedBody } from "../store/formats/packed-body.ts";
 import type { GroupMeta, GroupSnapshot, JournalRecord } from "../store/storage-types.ts";

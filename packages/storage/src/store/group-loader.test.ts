@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
 import { SimulatedDisk } from "../testing/simulated-disk.ts";
-import { writeSeal } from "../sealed.ts";
+import { writeSeal } from "../checksum.ts";
 import { recordSeed } from "./formats/group-record.ts";
 import { collect, meta, type Opened, openStore, record, snapshot } from "./group-store.test-support.ts";
 

@@ -1,7 +1,7 @@
 // Loads the groups that are asked for in one turn together: promises and engine calls cost more than a small group does.
 import type { LogEntry, LogRange } from "../backend.ts";
 import type { GroupId } from "../group-id.ts";
-import { blockCopy } from "../sealed.ts";
+import { blockCopy } from "../checksum.ts";
 import { journalLog } from "./formats/store-keys.ts";
 import type { GroupReads, Reading } from "./group-reads.ts";
 import { smallGroup } from "./load-group.ts";

@@ -6,12 +6,12 @@
  * |---------|--------------------------|
  * | version | 1: 1                     |
  * | body    | the rest                 |
- * | seal    | 4: CRC-32, see sealed.ts |
+ * | seal    | 4: CRC-32, see checksum.ts |
  */
 import { type Entry, isKey, type Op, PAGE_ENTRIES_MAX } from "../backend.ts";
 import { newerFormat } from "../error.ts";
 import { encodeUint } from "../group-id.ts";
-import { checkSeal, recordWriter, seal, SEAL_BYTES } from "../sealed.ts";
+import { checkSeal, recordWriter, seal, SEAL_BYTES } from "../checksum.ts";
 import { CoalescedReader } from "./coalesced-reader.ts";
 import { RECEIPT_SPACE } from "./formats/store-keys.ts";
 import type { Receipt } from "./storage-types.ts";

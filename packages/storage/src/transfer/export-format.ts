@@ -4,7 +4,7 @@
  * | field  | bytes                                                                              |
  * |--------|------------------------------------------------------------------------------------|
  * | magic  | 8: `COPPICE` and the version, 1                                                    |
- * | blocks | each: 4-byte little-endian length, then a sealed record (see sealed.ts) that long   |
+ * | blocks | each: 4-byte little-endian length, then a sealed record (see checksum.ts) that long   |
  *
  * The place of a block's seal is `export` and its number, from 0 on: a block that is lost, doubled or moved does not
  * pass. A record begins with its kind:
@@ -28,7 +28,7 @@ import { StorageError, newerFormat } from "../error.ts";
 import { type Meta, readFacts, readHistory, writeFacts, writeHistory } from "../store/formats/group-meta.ts";
 import { withArrival } from "../store/formats/journal-entry.ts";
 import { type PackedBody, packedBytes, readPackedBody, writePackedBody } from "../store/formats/packed-body.ts";
-import { checkSeal, decodeSealed, placeSeed, SEAL_BYTES } from "../sealed.ts";
+import { checkSeal, decodeSealed, placeSeed, SEAL_BYTES } from "../checksum.ts";
 import { nextTurn } from "../waiting.ts";
 
 const MAGIC = new TextEncoder().encode("COPPICE");

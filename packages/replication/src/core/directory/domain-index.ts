@@ -1,4 +1,4 @@
-import { lowerBound } from "../../lower-bound.ts";
+import { lowerBound } from "../../basics/lower-bound.ts";
 import { addDigest, equalDigest } from "../group/digest.ts";
 import { COMPARED, type GroupRows, type RowFlag, type RowNumber } from "./group-rows.ts";
 import type { DomainSum, List } from "../wire/messages.ts";

@@ -1,4 +1,4 @@
-import { lowerBound } from "../../lower-bound.ts";
+import { lowerBound } from "../../basics/lower-bound.ts";
 import type { RowNumber } from "./group-rows.ts";
 
 /** Rows in the order of their keys, so that those below an id are found without looking at all: 4 bytes each. */

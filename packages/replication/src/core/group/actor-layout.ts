@@ -1,5 +1,5 @@
 /**
- * What the 32 digits of an actor mean. Only this file, `actorNode` and `client/common/actor-numbering.ts` read or write a part of them.
+ * What the 32 digits of an actor mean. Only this file, `actorNode` and `clients/common/actor-numbering.ts` read or write a part of them.
  *
  * | digits   | a member's actor | a client's actor |
  * |----------|------------------|------------------|

@@ -1,4 +1,4 @@
-// What the core asks before it decodes a group. The implementation is in `heap/`, which pages do not load.
+// What the core asks before it decodes a group. The implementation is in `node/heap`, which pages do not load.
 import type { GroupId, StoredGroup } from "@coppice/storage";
 import type { Group } from "../directory/group.ts";
 import type { Steps } from "../steps.ts";

@@ -46,7 +46,7 @@ export interface PresenceTableEnvironment {
  * a restarted node is not ignored.
  *
  * On a *leased* link between a client and its server, repeats are rare and share the packets of other messages. Each end repeats sooner
- * when something may have been dropped. See also `serving/presence-leases.ts`.
+ * when something may have been dropped. See also `clients/serving/presence-leases.ts`.
  */
 export class PresenceTable {
   readonly #core: CoreEnvironment;

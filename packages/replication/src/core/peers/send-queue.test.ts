@@ -2,7 +2,7 @@
 import { VersionVector, parseActor } from "@coppice/crdt";
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../limits.ts";
-import { NO_POINT } from "../sync/member-reads.ts";
+import { NO_POINT } from "../sync/consistency/member-reads.ts";
 import { SERVER_HELLO } from "../sync/peer-protocol.ts";
 import { Reassembly, unpackFrame } from "../wire/frames.ts";
 import { decodeAnyMessage, encodeAnyMessage } from "../wire/member-codec.ts";

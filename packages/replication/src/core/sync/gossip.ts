@@ -1,6 +1,6 @@
 import type { AntiEntropy } from "./anti-entropy.ts";
-import type { Admission } from "./admission.ts";
-import type { Confirmations } from "./confirmations.ts";
+import type { MessageFilter } from "./message-filter.ts";
+import type { Confirmations } from "./consistency/confirmations.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Group } from "../directory/group.ts";
 import type { Events } from "../wire/messages.ts";
@@ -12,7 +12,7 @@ import type { GroupEngine } from "../group/engine.ts";
 export class Gossip {
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
-  readonly #admission: Admission;
+  readonly #filter: MessageFilter;
   readonly #confirmations: () => Confirmations | undefined;
   /** A peer has sent events that are known here; see `DotConflicts`. */
   declare onKnown: ((peer: Peer, engine: GroupEngine, run: Run) => void) | undefined;
@@ -20,12 +20,12 @@ export class Gossip {
   constructor(
     core: CoreEnvironment,
     antiEntropy: AntiEntropy,
-    admission: Admission,
+    filter: MessageFilter,
     confirmations: () => Confirmations | undefined,
   ) {
     this.#core = core;
     this.#antiEntropy = antiEntropy;
-    this.#admission = admission;
+    this.#filter = filter;
     this.#confirmations = confirmations;
   }
 
@@ -34,7 +34,7 @@ export class Gossip {
     const run = Run.decode(message.run);
     const again = (): void => this.onEvents(peer, message);
     if (this.#antiEntropy.awaitsRestore(peer, message, again)) return;
-    const group = this.#admission.groupFor(peer, message.group, again);
+    const group = this.#filter.groupFor(peer, message.group, again);
     if (group === undefined) return;
     if (!this.#admits(peer, group, run)) return;
     this.#core.load(group, () => this.#receive(peer, group, message, run));
@@ -46,7 +46,7 @@ export class Gossip {
    */
   #admits(peer: Peer, group: Group, run: Run): boolean {
     const isNewInGroup = group.vector.get(run.actor) === 0;
-    if (isNewInGroup && this.#admission.isFull(group, group.vector.size + 1)) return false;
+    if (isNewInGroup && this.#filter.isFull(group, group.vector.size + 1)) return false;
     const isTaken = peer.meter?.takes(run.count, isNewInGroup ? run.actor : undefined, this.#core.now()) !== false;
     if (!isTaken) peer.requests.deferred.add(group.key);
     return isTaken;

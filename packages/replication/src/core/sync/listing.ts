@@ -4,8 +4,8 @@ import { backoffMs } from "@coppice/storage/basics";
 import { ReplicationError } from "../../error.ts";
 import type { Peer } from "../peers/peer.ts";
 import { encodeMessage } from "../wire/message-codec.ts";
-import type { MemberLists } from "./member-lists.ts";
-import { NO_POINT } from "./member-reads.ts";
+import type { MemberLists } from "./consistency/member-lists.ts";
+import { NO_POINT } from "./consistency/member-reads.ts";
 import { SELECTION } from "./sections.ts";
 
 const RETRY_MS = [2000, 30_000] as const;

@@ -3,20 +3,20 @@ import type { Group } from "../directory/group.ts";
 import { Broadcasts } from "../peers/broadcasts.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { type PresenceChange, PresenceTable } from "../peers/presence.ts";
-import { Acknowledgements } from "./acknowledgements.ts";
-import { Admission } from "./admission.ts";
+import { Acknowledgements } from "./consistency/acknowledgements.ts";
+import { MessageFilter } from "./message-filter.ts";
 import { AntiEntropy } from "./anti-entropy.ts";
-import { CatchUp } from "./catch-up.ts";
-import type { Confirmations } from "./confirmations.ts";
+import { CatchUp } from "./consistency/catch-up.ts";
+import type { Confirmations } from "./consistency/confirmations.ts";
 import { Gossip } from "./gossip.ts";
-import { MemberReads } from "./member-reads.ts";
+import { MemberReads } from "./consistency/member-reads.ts";
 import type { Responder } from "./responder.ts";
 
 /** What members and clients alike talk to peers with; `PeerProtocol` hands each message to the part that it is for. */
 export interface SyncParts {
   readonly acknowledgements: Acknowledgements;
   readonly antiEntropy: AntiEntropy;
-  readonly admission: Admission;
+  readonly filter: MessageFilter;
   readonly gossip: Gossip;
   readonly presence: PresenceTable;
   readonly broadcasts: Broadcasts;
@@ -46,14 +46,14 @@ export function createSyncParts(core: CoreEnvironment, options: SyncOptions, env
   const { self, effects } = options;
   const wake = (): void => environment.wake();
   const acknowledgements = new Acknowledgements(core, environment.responder);
-  const admission: Admission = new Admission(core, (peer, group) => antiEntropy.tell(peer, group, "tell"));
-  const antiEntropy = new AntiEntropy(core, admission, environment.responder);
+  const filter: MessageFilter = new MessageFilter(core, (peer, group) => antiEntropy.tell(peer, group, "tell"));
+  const antiEntropy = new AntiEntropy(core, filter, environment.responder);
   const catchUp = new CatchUp(core, antiEntropy);
   return {
     acknowledgements,
     antiEntropy,
-    admission,
-    gossip: new Gossip(core, antiEntropy, admission, environment.confirmations),
+    filter,
+    gossip: new Gossip(core, antiEntropy, filter, environment.confirmations),
     presence: new PresenceTable(core, {
       self,
       changed: (group, only) => effects.presenceChanged(group, only),

@@ -1,4 +1,4 @@
-import { bytesToHex, sha256 } from "../../bytes.ts";
+import { bytesToHex, sha256 } from "../../basics/bytes.ts";
 import type { PeerId } from "../../transport.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import { equalDigest } from "../group/digest.ts";

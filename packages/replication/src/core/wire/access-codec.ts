@@ -1,7 +1,7 @@
 /** The bytes of messages about who replicates what, and may: see `messages.ts`. */
 import { type Reader, type Writer, malformed } from "@coppice/crdt";
 import { GROUP_KEY_BYTES_MAX } from "@coppice/storage";
-import { utf8ToBytes } from "../../bytes.ts";
+import { utf8ToBytes } from "../../basics/bytes.ts";
 import {
   ACCESS_ANSWERS,
   type Access,

@@ -4,7 +4,7 @@
  *     uint n, n * (uint epoch, byte width, uint m, m * (writer of `width` bytes, uint events, uint32 hash))
  */
 import { ACTOR_BYTES, type Reader, SEQ_MAX, type Writer, malformed } from "@coppice/crdt";
-import { bytesToHex, hexToBytes } from "../../bytes.ts";
+import { bytesToHex, hexToBytes } from "../../basics/bytes.ts";
 import { readMany } from "./message-codec.ts";
 import type { DeletionRecord, Tally } from "./messages.ts";
 

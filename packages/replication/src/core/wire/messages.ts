@@ -480,7 +480,7 @@ export type AccessMessage =
   | Users
   | Refusal;
 
-/** The contents of all groups that two members replicate, summed up in buckets; see `member/content-checksums.ts`. */
+/** The contents of all groups that two members replicate, summed up in buckets; see `roles/member/content-checksums.ts`. */
 export interface Checksums {
   readonly kind: "checksums";
   readonly id: number;

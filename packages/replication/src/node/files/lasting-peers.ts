@@ -2,7 +2,7 @@
 import { type GroupId, domainOf, encodeGroupId } from "@coppice/storage";
 import type { Peer } from "../../core/peers/peer.ts";
 import type { Topic } from "../../core/peers/relay.ts";
-import { WAIT_MS, waitFor } from "../../waiting.ts";
+import { WAIT_MS, waitFor } from "../../basics/waiting.ts";
 import type { Role } from "../role.ts";
 
 /** Once one peer has answered all questions, the others get this long. */

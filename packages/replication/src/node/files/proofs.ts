@@ -3,7 +3,7 @@ import type { Group } from "../../core/directory/group.ts";
 import type { Peer } from "../../core/peers/peer.ts";
 import { encodeMessage } from "../../core/wire/message-codec.ts";
 import type { Ack } from "../../core/wire/messages.ts";
-import { WAIT_MS, waitFor } from "../../waiting.ts";
+import { WAIT_MS, waitFor } from "../../basics/waiting.ts";
 import type { Role } from "../role.ts";
 import { lastingPeers } from "./lasting-peers.ts";
 

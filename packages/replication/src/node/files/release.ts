@@ -4,7 +4,7 @@ import { checkAborted } from "@coppice/storage/basics";
 import type { Group } from "../../core/directory/group.ts";
 import { selectionOf } from "../../core/directory/selections.ts";
 import { ReplicationError } from "../../error.ts";
-import { invalid } from "../../option-checks.ts";
+import { invalid } from "../../basics/option-checks.ts";
 import { tryToLoad } from "../groups.ts";
 import type { Role } from "../role.ts";
 import { linksSettled } from "./lasting-peers.ts";

@@ -1,6 +1,6 @@
 // The save states of single groups, for thousands of waiting uploads. Each `saveState` would look at all unsent groups in every tick.
 import { type GroupId, encodeGroupId } from "@coppice/storage";
-import { codeOfReason } from "../../client/common/refusal-reasons.ts";
+import { codeOfReason } from "../../clients/common/refusal-reasons.ts";
 import { selectionOf } from "../../core/directory/selections.ts";
 import { type BaseNode, openRole } from "../base-node.ts";
 import type { Role } from "../role.ts";

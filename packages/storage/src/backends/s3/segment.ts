@@ -15,7 +15,7 @@
 import { Reader, Writer } from "@coppice/crdt";
 import type { Op } from "../../backend.ts";
 import { StorageError } from "../../error.ts";
-import { checkSeal, decodeSealed, seal } from "../../sealed.ts";
+import { checkSeal, decodeSealed, seal } from "../../checksum.ts";
 
 const VERSION = 1;
 

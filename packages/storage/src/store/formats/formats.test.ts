@@ -18,7 +18,7 @@ import { ALICE, BOB, meta } from "../group-store.test-support.ts";
 import { decodeEntry, encodeEntry } from "./journal-entry.ts";
 import { decodeNode, encodeNode } from "./node-record.ts";
 import { packBody, readPackedBody, unpackBody, writePackedBody } from "./packed-body.ts";
-import { isSealed, placeSeed } from "../../sealed.ts";
+import { isSealed, placeSeed } from "../../checksum.ts";
 import { apartKey, journalLog, parseApartKey, parseJournalLog, recordKey } from "./store-keys.ts";
 import { crc32 as tableCrc32 } from "../../platform/platform-browser.ts";
 import { crc32 } from "../../platform/platform-node.ts";

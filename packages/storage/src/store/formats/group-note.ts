@@ -1,12 +1,12 @@
 /**
  * A note of a group: its value under `m` + the first letter of its name + group key + the rest of its name. So the notes of one
- * kind are listed without reading the others. The value is the version 1, the note's bytes, and a seal (see sealed.ts).
+ * kind are listed without reading the others. The value is the version 1, the note's bytes, and a seal (see checksum.ts).
  */
 import { Writer } from "@coppice/crdt";
 import type { Op } from "../../backend.ts";
 import { newerFormat } from "../../error.ts";
 import { type GroupId, decodeGroupKey, encodeGroupId } from "../../group-id.ts";
-import { checkSeal, seal } from "../../sealed.ts";
+import { checkSeal, seal } from "../../checksum.ts";
 import type { GroupNote } from "../storage-types.ts";
 import { NOTE_SPACE } from "./store-keys.ts";
 

@@ -17,7 +17,7 @@
  * | body       | bytes of packed body (packed-body.ts), none with generation 0; apart: uint, the bytes   |
  * |            | of the record there                                                                     |
  * | history    | see group-meta.ts                                                                       |
- * | seal       | 4: CRC-32 over group key, then these bytes; see sealed.ts                               |
+ * | seal       | 4: CRC-32 over group key, then these bytes; see checksum.ts                               |
  *
  * Numbers of fixed width are little-endian. A body of more than {@link INLINE_BYTES_MAX} bytes lies apart, so that
  * listing groups does not read it: in the same record once more, with its body, under `s` + group key + uint(epoch) +
@@ -31,7 +31,7 @@ import { getInt32, putUint32 } from "../../little-endian.ts";
 import { type History, type Meta, readFacts, readHistory, writeFacts, writeHistory } from "./group-meta.ts";
 import type { CatalogueRow, Digest, GroupSnapshot, JournalEnd } from "../storage-types.ts";
 import { type PackedBody, packedBytes, readPackedBody, writePackedBody } from "./packed-body.ts";
-import { decodeSealed, isSealed, NO_SEAL, placeSeed, recordWriter, SEAL_BYTES, writeSeal } from "../../sealed.ts";
+import { decodeSealed, isSealed, NO_SEAL, placeSeed, recordWriter, SEAL_BYTES, writeSeal } from "../../checksum.ts";
 import type { Slot } from "./store-keys.ts";
 
 /** Packed bodies of more bytes than this lie apart. */

@@ -13,7 +13,7 @@
 import { Reader } from "@coppice/crdt";
 import { newerFormat } from "../../error.ts";
 import { type PackedBody, readPackedBody, writePackedBody } from "./packed-body.ts";
-import { checkSeal, decodeSealed, recordWriter, seal } from "../../sealed.ts";
+import { checkSeal, decodeSealed, recordWriter, seal } from "../../checksum.ts";
 
 const VERSION = 1;
 const VERSION_WITH_ARRIVAL = 2;

@@ -8,12 +8,12 @@
  * | starts  | uint                           |
  * | clean   | 1: 0 or 1                      |
  * | peers   | uint count, then strings       |
- * | seal    | 4: CRC-32, see sealed.ts       |
+ * | seal    | 4: CRC-32, see checksum.ts       |
  */
 import { Reader, Writer } from "@coppice/crdt";
 import { newerFormat } from "../../error.ts";
 import type { NodeRecord } from "../storage-types.ts";
-import { checkSeal, decodeSealed, seal } from "../../sealed.ts";
+import { checkSeal, decodeSealed, seal } from "../../checksum.ts";
 
 const VERSION = 1;
 

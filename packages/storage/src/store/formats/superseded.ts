@@ -11,13 +11,13 @@
  * | time    | uint: highest hybrid time     |
  * | kept at | uint: Unix ms                 |
  * | body    | bytes: the complete state     |
- * | seal    | 4: CRC-32, see sealed.ts      |
+ * | seal    | 4: CRC-32, see checksum.ts      |
  */
 import { Reader, VersionVector, Writer } from "@coppice/crdt";
 import { StorageError, newerFormat } from "../../error.ts";
 import { decodeGroupKey, decodeUint, encodeGroupId, encodeUint } from "../../group-id.ts";
 import type { GroupSnapshot, SupersededState } from "../storage-types.ts";
-import { checkSeal, decodeSealed, seal } from "../../sealed.ts";
+import { checkSeal, decodeSealed, seal } from "../../checksum.ts";
 import { SUPERSEDED_SPACE } from "./store-keys.ts";
 
 const MAGIC = [0x43, 0x47, 0x53, 0x55] as const;

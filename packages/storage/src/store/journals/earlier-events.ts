@@ -16,7 +16,7 @@ import type { Codec } from "#platform";
 import { isKey, PAGE_ENTRIES_MAX } from "../../backend.ts";
 import { StorageError } from "../../error.ts";
 import { encodeGroupId } from "../../group-id.ts";
-import { checkSeal, decodeSealed, seal } from "../../sealed.ts";
+import { checkSeal, decodeSealed, seal } from "../../checksum.ts";
 import { type PackedBody, packBody, readPackedBody, unpackBody, writePackedBody } from "../formats/packed-body.ts";
 import { EARLIER_SPACE } from "../formats/store-keys.ts";
 import { readSlots, wholeRecords } from "../record-slots.ts";

@@ -19,7 +19,7 @@
 import { Reader, VersionVector, Writer } from "@coppice/crdt";
 import type { Op } from "../../backend.ts";
 import { orDamaged } from "../../error.ts";
-import { checkSeal, decodeSealed, seal } from "../../sealed.ts";
+import { checkSeal, decodeSealed, seal } from "../../checksum.ts";
 import { readFacts, readHistory, writeFacts, writeHistory } from "../formats/group-meta.ts";
 import { decodeRecord, type GroupRecord, slotOf } from "../formats/group-record.ts";
 import { END_SPACE, journalLog, recordKey } from "../formats/store-keys.ts";

@@ -6,12 +6,12 @@
  * | field   | bytes                    |
  * |---------|--------------------------|
  * | version | 1: 1                     |
- * | seal    | 4: CRC-32, see sealed.ts |
+ * | seal    | 4: CRC-32, see checksum.ts |
  */
 import { Writer } from "@coppice/crdt";
 import { equals } from "uint8arrays/equals";
 import type { Op, StorageBackend } from "../../backend.ts";
-import { seal } from "../../sealed.ts";
+import { seal } from "../../checksum.ts";
 import { TAILS_KEY } from "../formats/store-keys.ts";
 
 const VERSION = 1;

@@ -11,7 +11,7 @@ import { Reader, Writer } from "@coppice/crdt";
 import { type Codec } from "#platform";
 import type { Entry, StorageBackend } from "../../backend.ts";
 import { StorageError } from "../../error.ts";
-import { checkSeal, decodeSealed, seal, SEAL_BYTES } from "../../sealed.ts";
+import { checkSeal, decodeSealed, seal, SEAL_BYTES } from "../../checksum.ts";
 import type { Parts } from "../formats/group-record.ts";
 import {
   packBody,

@@ -1,0 +1,101 @@
+// Tells peers and clients what is stored here. A client is no replica, so only members load this.
+import { VersionVector } from "@coppice/crdt";
+import type { Group } from "../../directory/group.ts";
+import type { Run } from "../../events/run.ts";
+import type { Membership } from "../../membership/membership.ts";
+import type { CoreEnvironment } from "../../peers/core-environment.ts";
+import type { Peer } from "../../peers/peer.ts";
+import { encodeMessage } from "../../wire/message-codec.ts";
+import type { Ack, PointMessage } from "../../wire/messages.ts";
+import { NO_POINT } from "./member-reads.ts";
+
+/** What confirmations need of their core. */
+export interface Storing {
+  readonly pipeline: { whenCommitted(ticket: number, resolve: () => void, reject: (reason: unknown) => void): void };
+  durabilityOf(group: Group): string;
+  ticketOf(group: Group, sync: boolean): number;
+}
+
+export class Confirmations {
+  readonly #membership: Membership;
+  readonly #core: CoreEnvironment;
+  readonly #storing: Storing;
+
+  constructor(core: CoreEnvironment, storing: Storing, membership: Membership) {
+    this.#membership = membership;
+    this.#core = core;
+    this.#storing = storing;
+  }
+
+  /** Acknowledges a run to a peer once it is committed here, and with `wantsDurable` once it is on stable storage. */
+  answer(peer: Peer, group: Group, run: Pick<Run, "actor" | "lastSeq">, wantsDurable: boolean): void {
+    if (group.vector.get(run.actor) < run.lastSeq) return;
+    // A member that is ephemeral or leaving acknowledges nothing to members, so no version counts it.
+    if (this.#membership.isTransient && this.#core.peers.members.has(peer.id)) return;
+    const { epoch, key, engine } = group;
+    const { actor, lastSeq: seq } = run;
+    let isStored = false;
+    let durable = wantsDurable ? undefined : false;
+    const sendIfReady = (): void => {
+      if (isStored && durable !== undefined)
+        peer.reply(encodeMessage({ kind: "ack", key, epoch, actor, seq, durable }), key);
+    };
+    // A sync alone proves nothing: a group that is deleted or forgotten takes its events out of the next commit.
+    this.#core.respond(group, () => {
+      const isHeld = group.epoch === epoch && group.engine === engine;
+      return () => {
+        isStored = isHeld;
+        sendIfReady();
+      };
+    });
+    if (!wantsDurable) return;
+    this.#whenSynced(group, (isDurable) => {
+      durable = isDurable;
+      sendIfReady();
+    });
+  }
+
+  /** A peer asks again for an acknowledgement, without sending the write again. */
+  onReminder(peer: Peer, { key, epoch, actor, seq, durable }: Ack): void {
+    const known = this.#core.groups.get(key);
+    if (known === undefined) return;
+    this.#core.load(known, (group) => {
+      if (group.epoch === epoch) this.answer(peer, group, { actor, lastSeq: seq }, durable);
+    });
+  }
+
+  /** A peer asks what the group holds: see `MemberReads`. */
+  onPoint(peer: Peer, { key, id }: PointMessage): void {
+    const group = this.#core.groups.get(key);
+    if (group === undefined) return peer.post(encodeMessage({ ...NO_POINT, key, id, isReply: true }));
+    if (group.phase === "failed") return;
+    if (group.hasJournalTail) {
+      return this.#core.load(group, () => this.onPoint(peer, { ...NO_POINT, key, id }));
+    }
+    this.#core.respond(group, () => {
+      const vector = new VersionVector();
+      for (const actor of group.frontier) vector.set(actor, group.vector.get(actor));
+      const reply = encodeMessage({ ...NO_POINT, key, epoch: group.epoch, id, isReply: true, vector });
+      return () => peer.reply(reply, key);
+    });
+  }
+
+  /** Calls back once all that the group holds now is committed, and synced if its storage can promise that. */
+  whenStored(group: Group, then: (isDurable: boolean) => void): void {
+    const { epoch } = group;
+    this.#whenSynced(group, (isDurable) =>
+      this.#core.respond(group, () => (group.epoch === epoch ? () => then(isDurable) : () => {})),
+    );
+  }
+
+  /** Calls back once everything the group holds now is synced; false when its storage cannot promise that. */
+  #whenSynced(group: Group, then: (isDurable: boolean) => void): void {
+    const storing = this.#storing;
+    if (storing.durabilityOf(group) === "snapshot") return then(false);
+    storing.pipeline.whenCommitted(
+      storing.ticketOf(group, true),
+      () => then(true),
+      () => {},
+    );
+  }
+}

@@ -1,0 +1,96 @@
+// The public types of spaces.
+import type { DirectMessages } from "../../transports/libp2p/pairing/direct-messages.ts";
+import type { Node } from "../../roles/member/node.ts";
+import type { NodeOptions } from "../../node/node-options.ts";
+import type { SignalOptions } from "../../basics/option-checks.ts";
+import type { PeerId } from "../../transport.ts";
+
+/** The options of a space's node. Its `storage` must be that of no other node. */
+export type SpaceNodeOptions = Omit<NodeOptions, "transport" | "clients" | "credential" | "fleet" | "tabs">;
+
+/** Options of {@link openSpaces}. */
+export interface OpenSpacesOptions {
+  /** Waits until the node runs here, instead of failing with `CLOSED`. A tab thus waits until it is the leader. Default false. */
+  readonly wait?: boolean;
+  /** Ends that wait. The call then rejects with the signal's reason. */
+  readonly signal?: AbortSignal;
+}
+
+/** The spaces of a person, as far as this device has heard of them. */
+export interface Spaces {
+  /** Resolves when the spaces have closed, because the node has closed or its tab is no longer the leader. */
+  readonly closed: Promise<void>;
+  /**
+   * Creates a space. `as` is the name under which the others see this person. A name has at most 70 characters. Fails with
+   * `LIMIT_EXCEEDED` at 100 spaces.
+   */
+  create(name: string, options?: { readonly as?: string }): Promise<Space>;
+  /**
+   * Enters the space of a code, which may be wrapped or surrounded by other text. The device that created the code must be online.
+   * Fails with the errors of `Pairing.join`, and with `LIMIT_EXCEEDED` at 100 spaces.
+   */
+  join(code: string, options?: SignalOptions): Promise<Space>;
+  /** Returns the open spaces, including those that this device is no longer a member of. */
+  list(): Space[];
+  /** Returns the spaces that could not be opened, as when their storage is locked. Each is tried again every ten seconds. */
+  failed(): FailedSpace[];
+  /** Calls back when either list has changed, or the state or people of a space. Returns a function that unsubscribes. */
+  subscribe(listener: () => void): () => void;
+  /**
+   * Deletes this device's copy of a space that it has left. Fails with `INVALID_OPTIONS` for any other space. A storage other than
+   * `levelStorage` or `memoryStorage` is not deleted: the device then forgets the space, and the error names the storage.
+   */
+  erase(id: string): Promise<void>;
+}
+
+/** An entry of {@link Spaces.failed}. */
+export interface FailedSpace {
+  readonly id: string;
+  readonly name: string;
+  readonly error: unknown;
+}
+
+/** Groups that several people share. */
+export interface Space {
+  /** 32 hexadecimal digits. */
+  readonly id: string;
+  readonly name: string;
+  /** Holds the groups of this space, and no others. It closes with the device's node. */
+  readonly node: Node;
+  /** `removed`: a member has said that it refuses this device, or the device has lost its proof of membership. */
+  readonly state: "member" | "removed" | "left";
+  /**
+   * Returns a single-use code for another person's `join`, valid for one day by default. Fails with `NOT_ADMITTED` unless the state
+   * is `member`, with `LIMIT_EXCEEDED` at 50 people, and otherwise as `Pairing.invite` does.
+   */
+  invite(name: string, options?: { readonly expiresInSeconds?: number }): Promise<string>;
+  /** Invalidates an unused code of this device. Returns false if there is no such code. */
+  revoke(code: string): Promise<boolean>;
+  /** Returns the members. It is empty after leaving. */
+  people(): Person[];
+  /**
+   * Returns the people whom nobody has removed, but who are refused because they entered through a device that was removed. A new
+   * code brings such a person back, and `remove` takes the person off this list.
+   */
+  excluded(): Person[];
+  /** Removes all devices of another person, by its `id`. Returns false if it is in neither list. */
+  remove(person: string): Promise<boolean>;
+  /**
+   * Leaves with all own devices, which keep their copies. In the state `removed`, only this device leaves. Returns false if the other
+   * people may not know that it is out.
+   */
+  leave(): Promise<boolean>;
+  /** Exchanges messages with single devices of the members; see `directMessages`. */
+  messages(receive: (peer: PeerId, message: Uint8Array) => void): DirectMessages;
+}
+
+/** A person in a space. */
+export interface Person {
+  /** It changes when the person uses another code. */
+  readonly id: string;
+  /** The name that was given to `invite`, or to `create` as `as`. */
+  readonly name: string;
+  /** Whether this device is one of the person's. */
+  readonly isMe: boolean;
+  readonly devices: readonly PeerId[];
+}

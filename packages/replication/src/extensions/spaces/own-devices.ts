@@ -1,0 +1,184 @@
+/**
+ * The devices of one person tell each other of their spaces, and invite each other into them. Each message is a JSON object on
+ * their own link, with one of the fields of `Message`. What a device does depends only on the present state, so the next review makes
+ * up for a lost message or a failed call.
+ */
+import { decodeJson, encodeJson } from "../../basics/bytes.ts";
+import type { Tenancy } from "../../transports/libp2p/host.ts";
+import type { Devices } from "../../transports/libp2p/pairing/devices.ts";
+import type { Link, PeerId } from "../../transport.ts";
+import { formatCode, networkOf } from "./code.ts";
+import { lifeOf, parseLabel, relabel } from "./label.ts";
+import type { SpaceRecord, Verdict } from "./records.ts";
+import { dismiss } from "./space-pairing.ts";
+import type { OpenSpace } from "./space.ts";
+
+interface Message {
+  /** The sender has opened its spaces, and has missed what was sent before. */
+  readonly hello?: true;
+  readonly told?: Told;
+  readonly want?: Want;
+  readonly code?: string;
+}
+
+/** The sender's standing in one space. */
+interface Told {
+  readonly id: string;
+  readonly left: readonly string[];
+  /** Empty unless the sender is a member, and would let the receiver in. */
+  readonly label: string;
+  readonly hasRemovedYou: boolean;
+  /** Only while the sender is removed. */
+  readonly verdict: Verdict | undefined;
+}
+
+/** A request for a code. With `isOut`, the sender's entry is void, if it has one. */
+interface Want {
+  readonly id: string;
+  readonly isOut: boolean;
+  readonly passes: string | undefined;
+}
+
+export interface OwnDevicesEnvironment {
+  readonly home: Devices;
+  readonly tenancy: Tenancy;
+  readonly records: ReadonlyMap<string, SpaceRecord>;
+  readonly spaces: ReadonlyMap<string, OpenSpace>;
+  /** Whether a space is being opened, entered, left or erased, or has failed to open. */
+  isBusy(id: string): boolean;
+  join(code: string): Promise<{ readonly id: string }>;
+  report(error: unknown): void;
+}
+
+/** The pauses before the next request for the code of one space. */
+const PAUSE_MS = { asked: 10_000, entered: 1000 };
+const CODE_MS = 60_000;
+
+export class OwnDevices {
+  readonly #environment: OwnDevicesEnvironment;
+  readonly #links = new WeakMap<Link, { readonly heard: Map<string, Told>; readonly sent: Map<string, string> }>();
+  readonly #nextWantAt = new Map<string, number>();
+
+  constructor(environment: OwnDevicesEnvironment) {
+    this.#environment = environment;
+  }
+
+  review(): void {
+    const { home, records, isBusy } = this.#environment;
+    const links = home.transport.links().filter(({ peer }) => home.admits(peer));
+    // In random order, so that a device that cannot answer does not get every request.
+    for (const link of links.toSorted(() => Math.random() - 0.5)) {
+      const { heard, sent } = this.#exchangeOn(link);
+      for (const told of heard.values()) this.#consider(link, told);
+      // While it leaves, the others must not follow yet: their removal of this device would end its wait for a confirmation.
+      for (const record of records.values()) {
+        const told = isBusy(record.id) ? undefined : this.#toldOf(record, link.peer);
+        const text = JSON.stringify(told);
+        if (told === undefined || text === sent.get(record.id)) continue;
+        sent.set(record.id, text);
+        this.#send(link, { told });
+      }
+    }
+  }
+
+  received(link: Link, bytes: Uint8Array): void {
+    const { home, spaces, join, report } = this.#environment;
+    if (!home.admits(link.peer)) return;
+    const [{ hello, told, want, code }, { heard, sent }] = [decodeJson(bytes) as Message, this.#exchangeOn(link)];
+    if (hello) sent.clear();
+    if (want !== undefined) this.#answer(link, want).catch(report);
+    if (code !== undefined)
+      join(code).then(({ id }) => this.#nextWantAt.set(id, performance.now() + PAUSE_MS.entered), report);
+    if (told === undefined) return;
+    // The sender will not answer a request that has crossed this message.
+    if (told.label === "" && heard.get(told.id)?.label) this.#nextWantAt.delete(told.id);
+    // The copy throws here for a malformed message, which resets the link, and not later in a review.
+    heard.set(told.id, { ...told, left: [...told.left] });
+    const space = spaces.get(told.id);
+    if (space?.pairing.admits(link.peer) === true) space.devices.transport.keep(link.peer, link.addresses);
+  }
+
+  #exchangeOn(link: Link): { readonly heard: Map<string, Told>; readonly sent: Map<string, string> } {
+    const known = this.#links.get(link);
+    if (known !== undefined) return known;
+    const exchange = { heard: new Map(), sent: new Map() };
+    this.#links.set(link, exchange);
+    this.#send(link, { hello: true });
+    return exchange;
+  }
+
+  #send(link: Link, message: Message): void {
+    this.#environment.tenancy.send(link, encodeJson(message));
+  }
+
+  #toldOf({ id, left, label }: SpaceRecord, peer: PeerId): Told {
+    const space = this.#environment.spaces.get(id);
+    const isOffered = space !== undefined && this.#letsIn(space, peer);
+    const hasRemovedYou = space?.roll.isRemoved(peer) === true;
+    const verdict = space?.state === "removed" ? (space.pairing.verdict ?? space.record.verdict) : undefined;
+    return { id, left, label: isOffered ? label : "", hasRemovedYou, verdict };
+  }
+
+  /**
+   * If another of the owner's devices has removed a device from the space, it may have been lost, and this one may not have heard
+   * of that yet. Then only the remover lets it back in, unless it has been paired again.
+   */
+  #letsIn(space: OpenSpace, peer: PeerId): boolean {
+    const paired = this.#environment.home.store.roll;
+    const entry = space.roll.get(peer);
+    if (space.state !== "member" || entry?.isRemoved !== true) return space.state === "member";
+    const [remover = paired.self] = entry.keeps ?? [];
+    const isOwn = paired.admits(remover) || parseLabel(space.roll.get(remover)?.label).person === space.person;
+    const { person, life } = parseLabel(entry.label);
+    return (
+      !isOwn || paired.isRemoved(remover) || life !== lifeOf(paired.get(peer)) || space.record.left.includes(person)
+    );
+  }
+
+  #consider(link: Link, told: Told): void {
+    const { home, records, spaces, isBusy } = this.#environment;
+    const [{ id }, theirs] = [told, parseLabel(told.label)];
+    const [record, space] = [records.get(id), spaces.get(id)];
+    record?.left.push(...told.left.filter((person) => !record.left.includes(person)));
+    if (told.verdict && !isBusy(id)) space?.accept(told.verdict, link.peer);
+    if (told.label === "" || record?.left.includes(theirs.person) === true || isBusy(id)) return;
+    if (space === undefined || space.state === "left" || !space.isNamed) return this.#want(link, id, true);
+    // A device that has been paired again may be a copy of a lost one. It enters again, so that the roll can tell the two apart.
+    const isStale = parseLabel(space.record.label).life !== lifeOf(home.store.roll.own);
+    const isOtherStale = theirs.life !== lifeOf(home.store.roll.get(link.peer));
+    // Of two devices that could each ask the other, only one does.
+    const yields = isStale === isOtherStale ? link.peer < space.roll.self : isStale;
+    const isDistrusted = space.roll.get(link.peer)?.isRemoved === true;
+    if (space.state === "removed") return this.#want(link, id, isStale, space.roll.passes);
+    if (told.hasRemovedYou ? !isDistrusted || yields : isStale && yields && !isDistrusted)
+      return this.#want(link, id, isStale, space.roll.passes);
+    // One person has used two codes. The roll must agree, or a device that has changed hands could turn one person into another.
+    const { devices = [] } =
+      (theirs.person < space.person && space.people().find((one) => one.id === theirs.person)) || {};
+    if (devices.includes(link.peer) && devices.every((peer) => home.admits(peer)))
+      space.record.label = relabel(space.record.label, { person: theirs.person, name: theirs.name });
+  }
+
+  #want(link: Link, id: string, isOut: boolean, passes?: string): void {
+    if (performance.now() < (this.#nextWantAt.get(id) ?? 0)) return;
+    this.#nextWantAt.set(id, performance.now() + PAUSE_MS.asked);
+    this.#send(link, { want: { id, isOut, passes } });
+  }
+
+  async #answer(link: Link, { id, isOut, passes }: Want): Promise<void> {
+    const [{ home, spaces, isBusy }, { peer }] = [this.#environment, link];
+    const space = spaces.get(id);
+    if (space === undefined || isBusy(id) || !this.#letsIn(space, peer)) return;
+    const entry = space.roll.get(peer);
+    if (entry?.isRemoved === false) {
+      if (!isOut && !space.roll.isFormerCopy(peer, passes)) return;
+      dismiss(space.roll, [entry]);
+    }
+    const label = relabel(space.record.label, { life: lifeOf(home.store.roll.get(peer)) });
+    const { code } = await space.devices.store.invite(label, Date.now() + CODE_MS);
+    // The two have a connection, so neither needs an address. The other's clock may be wrong, so only this one enforces the expiry.
+    const reach = { addresses: [`/p2p/${space.roll.self}`], expiresAt: 8e15, networkKey: undefined };
+    const contents = { ...space.record, label, network: networkOf(home.transport) };
+    this.#send(link, { code: formatCode({ ...reach, code, domains: undefined, isAnswered: true }, contents) });
+  }
+}

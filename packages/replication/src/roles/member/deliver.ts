@@ -1,0 +1,41 @@
+// A member waits until its connected peers have its data, and stays a member.
+import { abortable, checkAborted } from "@coppice/storage/basics";
+import { ReplicationError } from "../../error.ts";
+import { invalid } from "../../basics/option-checks.ts";
+import { withDeadline } from "./drain-deadline.ts";
+import { drain } from "./drain.ts";
+import type { NodeServices } from "./node-services.ts";
+
+/** Options of `Node.deliver`. */
+export interface DeliverOptions {
+  /** The longest wait, in milliseconds. By default it goes on until it has made no progress for 30 seconds. */
+  readonly timeoutMs?: number | undefined;
+  /** Aborts the wait. The call then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export async function deliver(services: NodeServices, options: DeliverOptions): Promise<boolean> {
+  if (services.stored === undefined) throw invalid("only a member can deliver; on a client, follow saveState");
+  checkAborted(options.signal);
+  const { driver, waits } = services.role;
+  return await withDeadline(driver, options, timedOut, async (deadline) => {
+    const { signal } = deadline;
+    while (driver.core.peers.size === 0 && waits.expectsLink()) await waits.wait(signal, () => []);
+    const writesEnded = (): Promise<void> => abortable(driver.settled(), signal);
+    const { peers, unreplicated } = await drain(driver, services.members, {
+      ...deadline,
+      writesEnded,
+      missing: () => [],
+    });
+    // A device stores the confirmations, and its program may exit next.
+    await abortable(driver.committed(), signal);
+    return peers > 0 && unreplicated.length === 0;
+  });
+}
+
+function timedOut(obstacle: string = "no peer has answered"): ReplicationError {
+  return new ReplicationError(
+    "TIMEOUT",
+    `the delivery is incomplete: ${obstacle}; the writes stay here, and are sent later`,
+  );
+}

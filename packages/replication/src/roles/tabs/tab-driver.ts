@@ -1,0 +1,236 @@
+// Keeps a tab's core in step with the holder's: its catalogue, and the groups that the tab has open.
+import type { AnyCrdtType } from "@coppice/crdt";
+import { type BaseGroupStorage, type GroupCommit, type GroupNote, encodeGroupId } from "@coppice/storage";
+import { asProvisional } from "../../clients/rebase/provisional-engine.ts";
+import { ProvisionalWrites } from "../../clients/rebase/provisional-writes.ts";
+import type { Group } from "../../core/directory/group.ts";
+import { closed } from "../../error.ts";
+import { eventsOfAll } from "../../core/events/run-parts.ts";
+import { decodeRuns } from "../../core/events/run.ts";
+import { keptBody } from "../../core/group/kept-state.ts";
+import { writeNumber } from "../../clients/common/write-ids.ts";
+import { recordOf } from "../../clients/rebase/write-notes.ts";
+import { Driver, type DriverHooks, type DriverParts } from "../../node/driver.ts";
+import type { SaveFacts } from "../../node/role.ts";
+import { invalid } from "../../basics/option-checks.ts";
+import type { GroupHost, HostEnvironment } from "../../node/replica/group-host.ts";
+import { GroupCopy } from "./group-copy.ts";
+import type { HolderLink } from "./holder-link.ts";
+import { type Copy, type HolderStatus, type News, type Row, type Update, pack } from "./messages.ts";
+import { TabHost } from "./tab-host.ts";
+
+export class TabDriver extends Driver {
+  declare readonly provisional: ProvisionalWrites;
+  declare readonly link: HolderLink;
+  declare holder: HolderStatus;
+  /** How often a copy has been replaced. */
+  resets = 0;
+  /** Whether a reset has come after the node stopped. */
+  hasMissedReset = false;
+  /** The calls of `renewCredential` that the holder's status does not reflect yet. */
+  renewals = 0;
+  /** By group key. */
+  readonly copies: Map<string, GroupCopy> = new Map();
+  /** What a holder of a release has ignored since it was last online; undefined under a newer holder. */
+  #ignored: GroupNote[] | undefined;
+  /** Those of the runs in the outboxes. A holder that gets a run without its note would send a part of a transaction alone. */
+  #notes: readonly GroupNote[] = [];
+
+  constructor(parts: DriverParts, hooks: DriverHooks, link: HolderLink, holder: HolderStatus) {
+    super(parts, {
+      ...hooks,
+      isClient: holder.sentBytesMax !== undefined,
+      storesStates: false,
+      createRole: (environment) => {
+        const role = hooks.createRole?.(environment) ?? {};
+        role.provisional = new ProvisionalWrites(environment, () => this.holder.sentBytesMax ?? Infinity);
+        return role;
+      },
+    });
+    this.link = link;
+    this.holder = holder;
+    this.subscriptions.ticks.add(() => this.releaseUnused());
+  }
+
+  /** Throws `INVALID_OPTIONS` for a type that a tab would lack when it becomes the holder. */
+  checkListed({ name }: AnyCrdtType): void {
+    if (this.options.types.some((type) => type.name === name)) return;
+    throw invalid(
+      `with tabs, the option types names every type: add ${name} (that of a table is its definition's type)`,
+    );
+  }
+
+  host(group: Group, type: AnyCrdtType, environment: HostEnvironment): GroupHost {
+    this.checkListed(type);
+    const copy = this.copies.get(group.key) ?? new GroupCopy(group, this, this.link);
+    this.copies.set(group.key, copy);
+    const host = new TabHost(copy, type, this, environment);
+    if (!copy.isSubscribed) this.core.load(group, () => this.link.post("write", [[copy.describe()], []]), true);
+    return host;
+  }
+
+  /** Lets the holder release a group that this tab failed to open. */
+  abandon(key: string): void {
+    if (!this.copies.has(key)) this.link.post("release", [key]);
+  }
+
+  /** Unloads the groups that nobody here needs any more: without a subscription they would fall behind. */
+  releaseUnused(): void {
+    for (const [key, copy] of this.copies) {
+      if (copy.group.handles > 0 || copy.calls > 0 || copy.hasUnstored || copy.group.phase === "loading") continue;
+      this.copies.delete(key);
+      this.provisional.notes.unload(key);
+      this.#unload(copy.group);
+      this.link.post("release", [key]);
+    }
+  }
+
+  #unload(group: Group): void {
+    this.core.pipeline.forget(group);
+    this.core.table.unload(group);
+    group.isStored = !group.isEmpty;
+  }
+
+  /** Hands the holder what is new to it: this tab's own runs, and states that it has moved aside. */
+  async handOver({ records = [], superseded = [], notes = [] }: GroupCommit): Promise<void> {
+    for (const { id, bytes } of records) this.copies.get(encodeGroupId(id))?.committed(decodeRuns(bytes));
+    const { only } = this.core.pipeline;
+    const written = [...this.copies.values()].filter(
+      ({ outbox, group }) => outbox.length > 0 && only?.has(group.key) !== false,
+    );
+    if (written.length + superseded.length + notes.length === 0) return;
+    for (const note of notes) this.#ignored?.push(note);
+    this.#notes = notes;
+    await this.link.call("write", [written.map((copy) => copy.describe()), superseded.map(pack), notes]);
+    // The holder has not taken writes that crossed a reset, and a tab whose close has failed will not send them again.
+    if (this.isStopped && (this.hasMissedReset || written.some(({ postponed }) => postponed.length > 0)))
+      throw closed();
+    this.#notes = [];
+    for (const copy of written) {
+      copy.outbox = [];
+      if (copy.hasUnstored) continue;
+      copy.owners.clear();
+      this.provisional.sequence.unload(copy.group.key);
+    }
+  }
+
+  /** Passes on all writes at once, so that no change of the login overtakes them. Their commit passes them again. */
+  passWrites(isRenewal?: boolean): void {
+    const copies: Copy[] = [];
+    for (const copy of this.copies.values()) {
+      const runs = copy.unstoredRuns();
+      if (runs.length === 0 || !copy.isSubscribed) continue;
+      // A holder that takes them from this call knows their user better than this tab, unless the credential has just changed: it
+      // may fetch that one by itself, as when it reconnects.
+      copies.push({ ...copy.describe(runs), owners: isRenewal ? copy.owners : new Map(copy.owners) });
+      for (const number of eventsOfAll(runs).map(writeNumber))
+        if (!copy.owners.has(number)) copy.owners.set(number, this.renewals > 0 ? undefined : this.holder.owner);
+    }
+    if (copies.length > 0) this.link.post("write", [copies, [], this.#unstoredNotes()]);
+  }
+
+  #unstoredNotes(): GroupNote[] {
+    return [...this.copies.values()].flatMap((copy) =>
+      eventsOfAll(copy.unstoredRuns()).flatMap((event) => {
+        const note = this.provisional.notes.of(copy.group, event);
+        return note ? recordOf(copy.group.id, writeNumber(event), note) : [];
+      }),
+    );
+  }
+
+  /** The holder does not take writes that cross a reset. Their copies follow in another commit, which may cross the next one. */
+  override async committed(): Promise<BaseGroupStorage> {
+    const { resets } = this;
+    const storage = await super.committed();
+    return resets === this.resets ? storage : this.committed();
+  }
+
+  apply({ welcome, isUnstored, status, rows, forgotten, updates, notices }: News): void {
+    if (this.holder.user !== undefined && this.holder.user !== status.user)
+      for (const { engine } of this.core.active) asProvisional(engine)?.dropHeldEdits();
+    const { owner } = this.holder;
+    this.holder = status;
+    this.core.role.restores?.follow(status.restore);
+    for (const row of rows) if (!this.copies.has(row.key)) this.#list(row);
+    for (const key of forgotten) if (!this.copies.has(key)) this.#forget(key);
+    for (const copy of this.copies.values()) {
+      if (welcome) {
+        copy.postponed = [];
+        copy.settleEnded();
+      } else if (!isUnstored) copy.catchUp();
+    }
+    for (const update of updates) {
+      const copy = this.copies.get(update.key);
+      if (copy === undefined) this.#list(update);
+      else if (copy.isSubscribed) copy.receive(this.#readable(update, copy.group), isUnstored);
+    }
+    if (welcome !== undefined) {
+      // This holder may have fetched its credential before the call. It comes first, because the writes after it are the new login's.
+      if (this.renewals > 0) this.link.post("node", ["renewCredential", undefined, {}]);
+      else if (owner && !status.owner) this.link.post("learnUser", []);
+      this.#subscribeAgain();
+      this.#ignored = "user" in welcome ? undefined : (this.#ignored ?? []);
+    }
+    // That holder sends the parts of transactions separately, and its copies have other ids.
+    if (status.save.isOnline) this.#ignored &&= [];
+    for (const { code, message, ...about } of notices) this.notice(code, message, about);
+    this.core.flush();
+    this.tellTick();
+  }
+
+  #readable(update: Update, group: Group): Update {
+    const { state, isOpaque, type } = update;
+    if (isOpaque !== true || state === undefined) return update;
+    const body = keptBody({ type: "", body: state.body }, this.core.table.typeOf(group, type));
+    return { ...update, state: { ...state, body } };
+  }
+
+  /** Nobody holds the store, or this tab cannot work with the one that does. It counts until the next news. */
+  takeoverFailed(error: unknown): void {
+    const { save } = this.holder;
+    if (this.isStopped) return;
+    this.holder = { ...this.holder, save: { ...save, isOnline: false, hasFailed: true } };
+    if (!save.hasFailed) this.notice("STORAGE_FAILED", `this tab has no store: ${String(error)}`);
+  }
+
+  #subscribeAgain(): void {
+    const copies = [...this.copies.values()].filter(({ isSubscribed }) => isSubscribed);
+    // Not only the outboxes: the former holder may have set aside what `passWrites` gave it, and this one checks that only now.
+    const described = copies.map((copy) => copy.describe(copy.unstoredRuns()));
+    this.link.post("write", [described, [], [...(this.#ignored ?? []), ...this.#notes, ...this.#unstoredNotes()]]);
+    for (const copy of copies) copy.repeatPresence();
+  }
+
+  #list(row: Row): void {
+    const { table, levels } = this.core;
+    const known = table.groups.get(row.key);
+    if (known?.epoch === row.epoch && row.hasJournalTail) return levels.set(row.key, row.level);
+    if (known?.epoch !== row.epoch || !row.vector.includes(known.vector)) this.#forget(row.key);
+    const group = table.groups.get(row.key) ?? table.groups.add(row.id, row.key, row.type, row.epoch);
+    this.#unload(group);
+    group.describe(row);
+    group.isCompared = row.isCompared;
+    levels.set(row.key, row.level);
+    // A table must hear of a new group even if it is empty, and of a deleted one only if it knew it.
+    if (table.groups.update(group) || (group.phase === "deleted") === !!known) table.tellChanged(row.key);
+  }
+
+  #forget(key: string): void {
+    const group = this.core.groups.get(key);
+    if (group !== undefined) this.core.forget(group, () => {});
+    this.core.levels.set(key, undefined);
+  }
+
+  saveFacts(): SaveFacts {
+    const { isOnline, hasFailed, unsent, setAside, obstacles } = this.holder.save;
+    const unstored = [...this.copies].flatMap(([key, copy]) => (copy.hasUnstored ? key : []));
+    return {
+      isOnline,
+      hasFailed: hasFailed || this.core.pipeline.failure !== undefined,
+      unsent: [...unsent, ...unstored],
+      unstored,
+      setAside,
+      obstacles,
+    };
+  }
+}
