@@ -2,6 +2,7 @@ import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { lstat, readFile, symlink, writeFile } from "node:fs/promises";
+import { createServer as createHttpServer } from "node:http";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -57,6 +58,19 @@ describe("an export", () => {
     for (const directory of [copy, another]) {
       expect(await coppice(["check", "--data", directory])).toMatchObject({ out: expect.stringMatching(/^1 group,/) });
     }
+  });
+
+  test.each(["", "missing/file"])("ends at once if %j cannot be opened, while the node still sends", async (name) => {
+    const node = createHttpServer((request, response) => {
+      if (request.url?.startsWith("/v1/export") === true) response.write("endless");
+      else response.end('{ "groups": 1, "conditions": [] }');
+    }).listen(0, "127.0.0.1");
+    onTestFinished(() => node.close().closeAllConnections());
+    await once(node, "listening");
+    const url = `http://127.0.0.1:${(node.address() as AddressInfo).port}`;
+    const env = { COPPICE_TOKEN: "a-token-of-sufficient-length", FILE: join(await temporaryDirectory(), name) };
+    const { status, err } = await shell(`$COPPICE backup "$FILE" --url ${url}`, env);
+    expect([status, err]).toEqual([2, expect.stringContaining("a directory")]);
   });
 });
 

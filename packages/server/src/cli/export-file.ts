@@ -42,9 +42,11 @@ export async function exportTo(
   let file = target;
   let groups = 0;
   let lack: Lack | undefined;
+  // A response that is never read, because the file cannot be opened, would keep the process alive.
+  const ended = new AbortController();
   const bytes = await withProgress(streams, options, [history ? "backing up" : "exporting", "groups"], (progress) =>
     interruptible(async (signal) => {
-      const source = await exported(options, signal, history);
+      const source = await exported(options, signal, history, ended.signal);
       const { chunks, total } = source;
       lack = source.lack;
       // A part must not replace a complete file.
@@ -55,7 +57,7 @@ export async function exportTo(
         progress.tell(blocks, total, done);
       });
       return await writeWhole(file, told, signal);
-    }),
+    }).finally(() => ended.abort()),
   );
   const text = `${file}: ${counted(groups, "group")}, ${formatBytes(bytes)}\n`;
   const tell = isStandardOutput(file) ? streams.err : streams.out;
@@ -138,6 +140,7 @@ async function exported(
   options: ExportOptions,
   signal: AbortSignal,
   history: boolean,
+  ended: AbortSignal,
 ): Promise<{ readonly chunks: AsyncIterable<Uint8Array>; readonly total?: number; readonly lack?: Lack | undefined }> {
   const { data, storage, fleet, url, prefix } = options;
   const selection = prefix === undefined ? {} : { prefix: parseGroupPrefix(prefix) };
@@ -163,7 +166,7 @@ async function exported(
     ? await unfinished()
     : lackAfter(conditions.find(({ damage }) => damage === "lost")?.message, "doctor");
   const query = new URLSearchParams({ history: String(history), ...(prefix === undefined ? {} : { prefix }) });
-  const { body, headers } = await client.stream(`/v1/export?${query.toString()}`);
+  const { body, headers } = await client.stream(`/v1/export?${query.toString()}`, ended);
   return {
     chunks: unlessLost(body),
     lack: headers.get("first-copy") !== null ? FIRST_COPY : lack,
