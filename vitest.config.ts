@@ -95,8 +95,8 @@ const IN_TURN = [
   "test/newest-libp2p/webrtc.deep.test.ts",
   "test/package/newer-node.deep.test.ts",
   "test/smoke/smoke.deep.test.ts",
-  // The slowest scenarios, to keep CI short. Never the checkers, the runbook or the data of releases.
-  "examples/todo/src/todo.deep.test.ts",
+  // The slowest scenarios, to keep CI short. Never the checkers, the runbook or the data of releases, and never the main uses: the
+  // three-node tutorial, invites and the to-do application.
   "packages/server/src/sealed/partitions.deep.test.ts",
   "test/browser/dashboard.test.ts",
   "test/browser/editors.deep.test.ts",
@@ -104,13 +104,12 @@ const IN_TURN = [
   "test/daemon/cli.test.ts",
   "test/daemon/daemon.test.ts",
   "test/daemon/editors.deep.test.ts",
-  "test/daemon/invite.test.ts",
   "test/docs/cli-page.deep.test.ts",
-  "test/docs/three-nodes.deep.test.ts",
   "test/feeds/restores.deep.test.ts",
   "test/feeds/sql-mirror.deep.test.ts",
   "test/package/packages.test.ts",
   "test/processes/beyond-the-heap.deep.test.ts",
+  "test/spaces/lines.deep.test.ts",
   "test/users/small-heap.deep.test.ts",
 ];
 

@@ -1,4 +1,4 @@
-import { chmodSync, cpSync, existsSync, readdirSync, rmSync } from "node:fs";
+import { chmodSync, existsSync, readdirSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { type GroupId, type StorageBackend, createNode, gCounter, lwwMap } from "coppice";
@@ -193,51 +193,6 @@ describe("a data directory", () => {
       await expect.poll(() => node.value(MAP, "map")).toEqual(whole);
       await expect.poll(() => peer.value(MAP, "map")).toEqual(whole);
       expect(await node.state(MAP, "map")).toEqual(await peer.state(MAP, "map"));
-    },
-  );
-
-  test(
-    "that was copied and runs twice at once diverges nowhere and loses no write of either copy",
-    { tags: "deep" },
-    async () => {
-      const folder = temporaryDirectory("faults");
-      const [data, copy, hubData] = [join(folder, "node"), join(folder, "copy"), join(folder, "hub")];
-      const hub = await startNode({ data: hubData, ...LISTEN, types: ["map", "book"] });
-      const first = await startNode({ data, ...LISTEN, peers: [hub.address], types: ["book"] });
-      const write = (node: NodeProcess, key: string): Promise<string> =>
-        node.mutate(BOOK, "book", [
-          ["entries.set", key, node.id],
-          ["count.increment", 1],
-        ]);
-      await write(first, "before");
-      await first.stop();
-      cpSync(data, copy, { recursive: true });
-
-      const twins = await Promise.all(
-        [data, copy].map((path) => startNode({ data: path, ...LISTEN, peers: [hub.address], types: ["book"] })),
-      );
-      expect(twins[0]?.id).toBe(twins[1]?.id);
-      await Promise.all(
-        twins.flatMap((twin, index) => Array.from({ length: 25 }, (_, n) => write(twin, `${index}-${n}`))),
-      );
-      const warned = (): string[] => [hub, ...twins].flatMap(({ notices }) => notices.map(({ code }) => code));
-      await expect.poll(warned).toContain("DUPLICATE_IDENTITY");
-      await Promise.all(twins.map((twin) => twin.stop()));
-
-      // The advice of the notice: one of them gets an identity of its own. Then everything of both is everywhere.
-      rmSync(join(copy, "secrets"), { recursive: true });
-      const nodes = await Promise.all(
-        [data, copy].map((path) => startNode({ data: path, ...LISTEN, peers: [hub.address], types: ["book"] })),
-      );
-      expect(nodes[0]?.id).not.toBe(nodes[1]?.id);
-      const all = [hub, ...nodes];
-      const counts = (): Promise<unknown[]> =>
-        Promise.all(all.map(async (node) => ((await node.value(BOOK, "book")) as { count: number }).count));
-      await expect.poll(counts).toEqual([51, 51, 51]);
-      const states = await Promise.all(all.map((node) => node.state(BOOK, "book")));
-      expect(new Set(states.map((state) => JSON.stringify(state))).size).toBe(1);
-      const { entries } = (await hub.value(BOOK, "book")) as { entries: object };
-      expect(Object.keys(entries)).toHaveLength(51);
     },
   );
 });

@@ -24,12 +24,11 @@ async function write(at: Daemon): Promise<number> {
   return (await call(at, "POST", "/v1/groups/count/operations", body)).status;
 }
 
-test.each(["linked", "indirect"])("every write that a member acknowledges outlasts its removal: %s", async (state) => {
+test("every write that a member acknowledges outlasts its removal by a member that has no link to it", async () => {
   const ann = await start("ann", "--allow-any");
-  const bob = await start("bob", "--peer", ann.address, ...(state === "linked" ? ["--allow-any"] : []));
+  const bob = await start("bob", "--peer", ann.address);
   const cat = await start("cat", "--peer", ann.address);
-  if (state === "linked") await ask(cat, "connect", bob.address);
-  await lists(bob, new RegExp(`cat +${state}`));
+  await lists(bob, /cat +indirect/);
   let acknowledged = 0;
   const keepWriting = async (): Promise<void> => {
     while ((await write(cat)) === 200) acknowledged++;

@@ -66,9 +66,6 @@ const commands = {
   async open({ id, type }) {
     await replicaOf(id, type);
   },
-  async synced({ id, type }) {
-    await (await replicaOf(id, type)).synced();
-  },
   /** One atomic write. */
   async mutate({ id, type, operations, ack }) {
     const replica = await replicaOf(id, type);
@@ -78,21 +75,6 @@ const commands = {
     );
     await write;
     return write.sessionToken;
-  },
-  /** The value, at least as new as a session token says, or as what the members of `from` know. */
-  async read({ id, type, token, from }) {
-    const replica = await replicaOf(id, type);
-    if (token !== undefined) await replica.atLeast(token);
-    if (from !== undefined) await replica.readBarrier({ from });
-    return { value: replica.value(), token: replica.sessionToken() };
-  },
-  /** `count` writes of one key each, awaited together. */
-  async fill({ id, prefix, count, bytes }) {
-    const replica = await replicaOf(id, "map");
-    const value = "x".repeat(bytes);
-    await Promise.all(
-      Array.from({ length: count }, (_, index) => replica.mutate((map) => map.set(prefix + index, value))),
-    );
   },
   async value({ id, type }) {
     return (await replicaOf(id, type)).value();
