@@ -2,7 +2,11 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { join, relative } from "node:path";
 import { Visitor, parseSync } from "oxc-parser";
-import { API, SymbolFlags } from "typescript/unstable/sync";
+import { SyntaxKind } from "typescript/unstable/ast";
+import { API } from "typescript/unstable/sync";
+
+const METHODS = new Set([SyntaxKind.MethodDeclaration, SyntaxKind.MethodSignature]);
+const SETTERS = new Set(["Object.assign", "Object.defineProperty", "Reflect.set"]);
 
 /** The `tsconfig.json` of each package, which leaves out its tests. */
 export function packageProjects(root) {
@@ -11,7 +15,7 @@ export function packageProjects(root) {
 
 /**
  * Each such assignment in the files of some projects, as `file: target`. The compiler tells a method from a field that is declared to
- * hold a callback, and from a method of a library. Both of those may be assigned.
+ * hold a callback, and from a method of a library. Both of those may be assigned. A cast or a computed name hides a method from it.
  */
 export function replacedMethods(root, projects) {
   const api = new API({ cwd: root });
@@ -20,34 +24,50 @@ export function replacedMethods(root, projects) {
       .updateSnapshot({ openProjects: projects })
       .getProjects()
       .flatMap(({ rootFiles, checker }) =>
-        rootFiles.flatMap((file) => {
-          const targets = targetsOf(readFileSync(file, "utf8"));
-          const symbols = checker.getSymbolAtPosition(
-            file,
-            targets.map(({ position }) => position),
-          );
-          return targets.flatMap(({ code }, index) =>
-            isOwnMethod(symbols[index]) ? `${relative(root, file).replaceAll("\\", "/")}: ${code}` : [],
-          );
-        }),
+        rootFiles.flatMap((file) =>
+          targetsOf(readFileSync(file, "utf8"))
+            .filter((target) => isOwnMethod(symbolOf(checker, file, target)))
+            .map(({ code }) => `${relative(root, file).replaceAll("\\", "/")}: ${code}`),
+        ),
       );
   } finally {
     api.close();
   }
 }
 
-/** The named properties that a source assigns to, except those of `this`. */
+/** The properties that a source sets by name, except those of `this`. */
 function targetsOf(source) {
   const targets = [];
-  const AssignmentExpression = ({ left }) => {
-    if (left.type !== "MemberExpression" || left.computed || left.object.type === "ThisExpression") return;
-    targets.push({ position: left.property.start, code: source.slice(left.start, left.end) });
+  const textOf = ({ start, end }) => source.slice(start, end);
+  const add = (object, key, isMember = false) => {
+    const name = key?.name ?? key?.value;
+    if (typeof name === "string" && object.type !== "ThisExpression")
+      targets.push({ object, key, name, isMember, code: `${textOf(object)}.${name}` });
   };
-  new Visitor({ AssignmentExpression }).visit(parseSync("source.ts", source).program);
+  const literal = (key) => (key?.type === "Literal" ? key : undefined);
+  const assigned = (left) => {
+    if (left?.type === "MemberExpression")
+      add(left.object, left.computed ? literal(left.property) : left.property, !left.computed);
+    for (const part of left?.elements ?? left?.properties ?? []) assigned(part?.value ?? part);
+  };
+  new Visitor({
+    AssignmentExpression: ({ left }) => assigned(left),
+    CallExpression({ callee, arguments: [object, ...rest] }) {
+      if (!SETTERS.has(textOf(callee))) return;
+      if (callee.property.name !== "assign") return add(object, literal(rest[0]));
+      for (const { key, computed } of rest.flatMap(({ properties }) => properties ?? []))
+        add(object, computed ? literal(key) : key);
+    },
+  }).visit(parseSync("source.ts", source).program);
   return targets;
 }
 
+function symbolOf(checker, file, { object, key, name, isMember }) {
+  if (isMember) return checker.getSymbolAtPosition(file, key.start);
+  const type = checker.getTypeAtPosition(file, (object.property ?? object).start);
+  return type && checker.getPropertyOfType(type, name);
+}
+
 function isOwnMethod(symbol) {
-  if (symbol === undefined || (symbol.flags & SymbolFlags.Method) === 0) return false;
-  return symbol.declarations.some(({ path }) => !path.includes("/node_modules/"));
+  return symbol?.declarations.some(({ kind, path }) => METHODS.has(kind) && !path.includes("/node_modules/")) === true;
 }

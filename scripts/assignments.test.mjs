@@ -26,12 +26,19 @@ test("methods of classes and interfaces count, unlike fields and the methods of 
     const nothing = () => {};
     core.table.add = nothing;
     core.role.greet ??= () => {};
+    core.table["add"] = nothing;
+    [core.table.add] = [nothing];
+    Object.assign(core.table, { add: nothing, size: 1 });
+    Reflect.set(core.table, "add", nothing);
+    const part: Pick<Table, "add"> = core.table;
+    part.add = nothing;
     core.table.onAdded = nothing;
     core.table.size = 1;
     socket.close = nothing;`,
   );
-  expect(replacedMethods(root, [join(root, "tsconfig.json")])).toEqual([
-    "a.ts: core.table.add",
-    "a.ts: core.role.greet",
-  ]);
+  expect(replacedMethods(root, [join(root, "tsconfig.json")])).toEqual(
+    ["core.table.add", "core.role.greet", ...Array(4).fill("core.table.add"), "part.add"].map(
+      (target) => `a.ts: ${target}`,
+    ),
+  );
 });

@@ -14,7 +14,20 @@ export function readImports(root) {
       .filter((file) => file.endsWith(".ts"))
       .map((file) => `${name}/src/${file.replaceAll("\\", "/")}`),
   );
-  return new Map(files.map((file) => [file, specifiersOf(readFileSync(join(root, "packages", file), "utf8"))]));
+  const read = (file) => readFileSync(join(root, "packages", file), "utf8");
+  return new Map(
+    files.map((file) => [
+      file,
+      specifiersOf(read(file)).map((each) => (each.startsWith("#") ? targetOf(file, each, read) : each)),
+    ]),
+  );
+}
+
+/** The relative path of the source that a `#` import leads to under Node.js. */
+function targetOf(file, specifier, read) {
+  const [name] = file.split("/");
+  const source = JSON.parse(read(`${name}/package.json`)).imports[specifier].default["@coppice/source"];
+  return `./${posix.relative(posix.dirname(file), posix.join(name, source))}`;
 }
 
 export function specifiersOf(source) {

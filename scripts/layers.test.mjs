@@ -13,7 +13,7 @@ test("every import of the source follows the table of layers", () => {
       return reason === undefined ? [] : `${file} imports ${specifier}: ${reason}`;
     }),
   );
-  expect(found).toEqual([]);
+  expect(found, "move the code, or let the lower folder declare an interface; see scripts/layers.mjs").toEqual([]);
   expect(imports.get("replication/src/create-node.ts")).toContain("./roles/member/node.ts");
 });
 
@@ -60,7 +60,7 @@ test.each([
   expect(objection(file, specifier)).toBe(reason);
 });
 
-test.each(REPLICATION_FOLDERS)("the README of %s names the folders that it imports", (folder) => {
+test.each(REPLICATION_FOLDERS)("the README of %s names its subfolders, and the folders that it imports", (folder) => {
   const readme = readFileSync(new URL(`../packages/replication/src/${folder}/README.md`, import.meta.url), "utf8");
   const named = /It may import ([^.]*)\./.exec(readme.replaceAll("\n", " "))[1];
   const imported = [...imports]
@@ -68,7 +68,12 @@ test.each(REPLICATION_FOLDERS)("the README of %s names the folders that it impor
     .flatMap(([file, specifiers]) =>
       specifiers.map((specifier) => posix.join(posix.dirname(file), specifier).split("/")[2]),
     );
-  const others = REPLICATION_FOLDERS.filter((other) => other !== folder);
+  const prefix = `replication/src/${folder}/`;
+  const subfolders = [...imports.keys()].flatMap((file) =>
+    file.startsWith(prefix) ? posix.dirname(file.slice(prefix.length)) : [],
+  );
+  expect([...new Set(subfolders)].filter((name) => name !== "." && !readme.includes(`\`${name}\``))).toEqual([]);
+  const others = REPLICATION_FOLDERS.slice(0, REPLICATION_FOLDERS.indexOf(folder));
   expect(others.filter((other) => named.includes(`\`${other}\``))).toEqual(
     others.filter((other) => imported.includes(other)),
   );
