@@ -15,7 +15,8 @@ export function packageProjects(root) {
 
 /**
  * Each such assignment in the files of some projects, as `file: target`. The compiler tells a method from a field that is declared to
- * hold a callback, and from a method of a library. Both of those may be assigned. A cast or a computed name hides a method from it.
+ * hold a callback, and from a method of a library. Both of those may be assigned. It finds only a name that is written at the
+ * assignment, on a variable or property without a cast.
  */
 export function replacedMethods(root, projects) {
   const api = new API({ cwd: root });
