@@ -34,6 +34,12 @@ export const DIFFERENCES = {
         "The deletion rejects with STORAGE_FAILED once its commit fails, as documented, and does not wait until the node closes.",
     },
     {
+      file: "packages/replication/src/member/replays.test.ts",
+      test: "replays wait for the start, but a caller does not wait for them",
+      reason:
+        "With the internal option replaysAfter, a group that awaits its replay is loading, where the release called it stored.",
+    },
+    {
       file: "test/daemon/bad-input.test.ts",
       test: "on a full disk the node lives, is not ready, and refuses writes; with space it goes on",
       reason: "A small write that replaces the value that did not fit is stored, where the release refused it.",
