@@ -5,9 +5,10 @@ import { createNode } from "coppice";
 import { startGateway, webSocketClients } from "coppice/http";
 import { yjsDoc } from "coppice/yjs";
 import { expect, it, onTestFinished } from "vitest";
-import { isInstalled, startProxy, unusedPort } from "../support/reverse-proxy.ts";
+import { isInstalled, startProxy } from "../support/reverse-proxy.ts";
 import { describeInEngines } from "./engines.ts";
 import { PageServer, bundlePage } from "./page-server.ts";
+import { unusedPort } from "../support/ports.ts";
 
 const TOKEN = "t".repeat(43);
 const TEXT = Array.from({ length: 60_000 }, (_, line) => `this is line ${line} of the note\n`).join("");

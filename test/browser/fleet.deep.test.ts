@@ -2,9 +2,9 @@
 import { expect, onTestFinished, test } from "vitest";
 import { call, fleetDatabase, startServer, users } from "../daemon/fleet.test-support.ts";
 import { NO_FLEETS, canRunFleets, fleetUrl } from "../support/fleet-database.ts";
-import { unusedPort } from "../support/reverse-proxy.ts";
 import { NO_CHROMIUM, Profile, findChromium } from "./chromium.ts";
 import { PageServer, bundlePage } from "./page-server.ts";
+import { unusedPort } from "../support/ports.ts";
 
 const executable = findChromium();
 const name = `two browsers type on while each server is killed in turn${executable === undefined ? ` (${NO_CHROMIUM})` : ""}`;

@@ -15,9 +15,9 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { freePort } from "../support/attached-server.ts";
 import { findChromium, launchBrowser, newDevice } from "./chromium.ts";
 import { ServerProcess } from "./server-process.ts";
+import { unusedPort } from "../support/ports.ts";
 
 const executable = findChromium();
 const repository = join(import.meta.dirname, "../..");
@@ -86,7 +86,7 @@ describe.skipIf(executable === undefined)("the tutorial", { timeout: 600_000 }, 
 
   beforeAll(async () => {
     root = mkdtempSync(join(tmpdir(), "coppice-tutorial-"));
-    port = await freePort();
+    port = await unusedPort();
     writeFileSync(place("package.json"), '{ "type": "module" }');
     for (const name of ["coppice", ...(/npm install (.*?)```/s.exec(introduction)?.[1]?.match(/[^\s\\]+/g) ?? [])]) {
       const found = ["examples/notes", "test", "."]

@@ -9,10 +9,10 @@ import { SignJWT, exportJWK, generateKeyPair } from "jose";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { Daemon, coppice, temporaryDirectory } from "../daemon/daemon.test-support.ts";
-import { freePort } from "../support/attached-server.ts";
 import { runnableFilesOf, snippetsOf } from "../support/snippets.ts";
 import { NO_CHROMIUM, Profile, findChromium, newDevice } from "./chromium.ts";
 import { PageServer, bundlePage } from "./page-server.ts";
+import { unusedPort } from "../support/ports.ts";
 
 const executable = findChromium();
 const name = executable === undefined ? `users (skipped: ${NO_CHROMIUM})` : "users in Chromium";
@@ -55,7 +55,7 @@ describe.skipIf(executable === undefined)(name, { timeout: 600_000 }, () => {
   }
 
   test("the server and the page of docs/guides/access.md work together", async () => {
-    const [cwd, port] = [await temporaryDirectory(), await freePort()];
+    const [cwd, port] = [await temporaryDirectory(), await unusedPort()];
     await mkdir(join(cwd, "node_modules"));
     for (const name of ["coppice", "jose", "vite"])
       await symlink(

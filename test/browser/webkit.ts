@@ -1,11 +1,11 @@
 // WebKitGTK, which shares its engine with Safari, driven over WebDriver. It has no headless mode, so it runs under Xvfb.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import { Builder, By, Key, type WebDriver } from "selenium-webdriver";
 import { vi } from "vitest";
 import { ACTION_TIMEOUT_MS, type Device, type Tab, findProgram } from "./device.ts";
 import { type Surroundings, startDevice } from "./start-device.ts";
+import { unusedPort } from "../support/ports.ts";
 
 export function findWebKit(): string | undefined {
   return findProgram(["xvfb-run"]) && findProgram(["WebKitWebDriver"], "WEBKIT_DRIVER_PATH");
@@ -44,7 +44,7 @@ interface DriverServer {
 }
 
 async function startDriverServer(executable: string, directory: string): Promise<DriverServer> {
-  const port = await freePort();
+  const port = await unusedPort();
   const env = { PATH: process.env["PATH"], HOME: directory, TMPDIR: directory, WEBKIT_DISABLE_COMPOSITING_MODE: "1" };
   // The shell leads a new process group, and ends the display, the driver and the browser when its input closes.
   // That also happens when the test run is interrupted.
@@ -61,14 +61,6 @@ async function startDriverServer(executable: string, directory: string): Promise
       await closed;
     },
   };
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), "close");
-  return port;
 }
 
 /** WebDriver sends commands to one current window, so the tabs take turns. */

@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { Daemon, coppice, temporaryDirectory, until } from "./daemon.test-support.ts";
 import { ClosingAdapter } from "../support/closing-adapter.ts";
+import { steadyAddresses } from "../support/ports.ts";
 
 interface Note {
   title: string;
@@ -23,7 +24,8 @@ async function sees(handle: DocHandle<Note>, title: string): Promise<void> {
 
 test("clients of automerge-repo edit through two daemons, one of which is killed", async () => {
   const data = await temporaryDirectory();
-  const one = await Daemon.start(data, "--allow-any");
+  const flags = ["--allow-any", ...(await steadyAddresses())];
+  const one = await Daemon.start(data, ...flags);
   const two = await Daemon.start(await temporaryDirectory(), "--peer", one.address, "--sync-interval", "0.3");
   const a = await client(one, "a");
   const b = await client(two, "b");
@@ -37,8 +39,7 @@ test("clients of automerge-repo edit through two daemons, one of which is killed
   // Written to the log before it is shown; the clients come back to the same address by themselves.
   await one.stop("SIGKILL");
   mine.change((note) => void (note.title = "while it was away"));
-  const http = new URL(one.ready.url ?? "").host;
-  const again = await Daemon.start(data, "--allow-any", "--listen", one.listenAddress, "--http", http);
+  const again = await Daemon.start(data, ...flags);
   await sees(theirs, "while it was away");
   const { out } = await coppice(["get", id, "--json", "--data", again.data]);
   expect(JSON.parse(out)).toMatchObject({ type: "automerge", value: { title: "while it was away", items: [] } });

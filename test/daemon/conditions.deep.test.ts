@@ -9,6 +9,7 @@ import { expect, test } from "vitest";
 import { LoopbackProxy } from "../support/loopback-proxy.ts";
 import { HAS_PROMETHEUS, type Query, startPrometheus } from "../support/prometheus.ts";
 import { Daemon, type Result, coppice, temporaryDirectory } from "./daemon.test-support.ts";
+import { steadyAddresses } from "../support/ports.ts";
 
 const TOKEN = "t".repeat(43);
 const HEADERS = { authorization: `Bearer ${TOKEN}` };
@@ -103,7 +104,10 @@ test.skipIf(!HAS_PROMETHEUS || process.platform !== "linux")(
   "all views agree on each condition",
   { timeout: 600_000 },
   async () => {
-    let [a, b] = await Promise.all([start(await damagedDirectory()), start(await temporaryDirectory())]);
+    let [a, b] = await Promise.all([
+      start(await damagedDirectory(), await steadyAddresses()),
+      start(await temporaryDirectory(), await steadyAddresses()),
+    ]);
     const query = await startPrometheus(await temporaryDirectory(), [a, b].map(hostOf), TOKEN);
     await expect
       .poll(() => query('ALERTS{alertname="CoppiceDamageFound", alertstate="firing"}', "instance"), HANG)

@@ -7,10 +7,11 @@ import { WebsocketProvider } from "y-websocket";
 import * as Y from "yjs";
 import { Daemon, temporaryDirectory, until } from "./daemon.test-support.ts";
 import { ClosingAdapter } from "../support/closing-adapter.ts";
+import { steadyAddresses } from "../support/ports.ts";
 
 async function pair(): Promise<{ one: Daemon; two: Daemon; oneData: string }> {
   const oneData = await temporaryDirectory();
-  const one = await Daemon.start(oneData, "--allow-any");
+  const one = await Daemon.start(oneData, "--allow-any", ...(await steadyAddresses()));
   const two = await Daemon.start(await temporaryDirectory(), "--peer", one.address, "--sync-interval", "0.3");
   return { one, two, oneData };
 }

@@ -4,7 +4,6 @@ import { gCounter } from "coppice";
 import { createHttpClient } from "coppice/http-client";
 import { expect, test } from "vitest";
 import { NO_FLEETS, canRunFleets, fleetUrl } from "../support/fleet-database.ts";
-import { unusedPort } from "../support/reverse-proxy.ts";
 import type { Daemon } from "./daemon.test-support.ts";
 import {
   INCREMENT,
@@ -15,6 +14,7 @@ import {
   startServer,
   users,
 } from "./fleet.test-support.ts";
+import { unusedPort } from "../support/ports.ts";
 
 const GROUPS = ["a", "b", "c"];
 const IN_FLIGHT_MAX = 60;

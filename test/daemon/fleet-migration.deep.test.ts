@@ -5,9 +5,9 @@ import { type NodeOptions, createMemoryNetwork, createNode, gCounter, parseShare
 import { levelStorage } from "coppice/level";
 import { expect, test } from "vitest";
 import { NO_FLEETS, canRunFleets, fleetUrl } from "../support/fleet-database.ts";
-import { unusedPort } from "../support/reverse-proxy.ts";
 import { Daemon, coppice, temporaryDirectory } from "./daemon.test-support.ts";
 import { INCREMENT, TOKEN, call, fleetDatabase, startClient, startServer, users } from "./fleet.test-support.ts";
+import { unusedPort } from "../support/ports.ts";
 
 const page = await readFile(join(import.meta.dirname, "../../docs/operations/fleet.md"), "utf8");
 const [there = [], back = []] = [...page.slice(page.indexOf("## Moving")).matchAll(/^```sh\n(.*?)^```$/gms)].map(

@@ -5,8 +5,9 @@ import { webSocketTransport } from "coppice/websocket";
 import { SignJWT, exportJWK, generateKeyPair } from "jose";
 import { onTestFinished } from "vitest";
 import { type FleetDatabase, startFleetDatabase } from "../support/fleet-database.ts";
-import { startProxy, unusedPort } from "../support/reverse-proxy.ts";
+import { startProxy } from "../support/reverse-proxy.ts";
 import { Daemon, temporaryDirectory } from "./daemon.test-support.ts";
+import { unusedPort } from "../support/ports.ts";
 
 export const TOKEN: string = "f0".repeat(32);
 export const INCREMENT = { type: "gcounter", operations: [{ op: "increment" }] } as const;

@@ -2,6 +2,7 @@ import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { Daemon, coppice, temporaryDirectory, until } from "./daemon.test-support.ts";
+import { steadyAddresses } from "../support/ports.ts";
 
 async function call(daemon: Daemon, path: string): Promise<unknown> {
   const token = (await readFile(daemon.ready.tokenFile ?? "", "utf8")).trim();
@@ -95,7 +96,7 @@ test(
   { tags: "deep", timeout: 300_000 },
   async () => {
     const settings = ["--sync-interval", "0.3"];
-    const one = await Daemon.start(await temporaryDirectory(), ...settings);
+    const one = await Daemon.start(await temporaryDirectory(), ...settings, ...(await steadyAddresses()));
     const join = async (label: string, ...more: string[]): Promise<Daemon> => {
       const invite = await inviteOf(one, label);
       return await Daemon.start(await temporaryDirectory(), "--join", invite, ...settings, ...more);

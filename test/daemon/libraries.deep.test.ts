@@ -14,6 +14,7 @@ import * as Y from "yjs";
 import { install } from "../package/installed-project.ts";
 import { ROOT, type Service, startService } from "../support/packaging.ts";
 import { temporaryDirectory, until } from "./daemon.test-support.ts";
+import { unusedPort } from "../support/ports.ts";
 
 const LIBRARIES = ["yjs", "@automerge/automerge"];
 const TOKEN = "a-token-for-the-tests-of-libraries-0123456789";
@@ -140,8 +141,8 @@ test("a client keeps its write while the library is broken, and delivers it afte
   const credential = await claims.setExpirationTime("1h").sign(privateKey);
   const access = ["--access-keys", keys, "--access-issuer", "login", "--access-write", "notes/{user}/"];
   await setLibraries("broken");
-  const broken = await start(data, ...access);
-  const { host } = new URL(broken.ready.url ?? "");
+  const host = `127.0.0.1:${await unusedPort()}`;
+  const broken = await start(data, ...access, "--http", host);
   const transport = webSocketTransport([`ws://${host}/v1/link`]);
   await using client = await createClient({ transport, storage: memoryStorage(), credential });
   const note = await client.open(["notes", "ann", "a"], yjsDoc());

@@ -12,8 +12,9 @@ import { WebSocket } from "ws";
 import { WebsocketProvider } from "y-websocket";
 import * as Y from "yjs";
 import { findChromium, launchBrowser, newDevice } from "../browser/chromium.ts";
-import { type ProxyName, type ProxyOptions, isInstalled, startProxy, unusedPort } from "../support/reverse-proxy.ts";
+import { type ProxyName, type ProxyOptions, isInstalled, startProxy } from "../support/reverse-proxy.ts";
 import { Daemon, coppice, temporaryDirectory } from "./daemon.test-support.ts";
+import { unusedPort } from "../support/ports.ts";
 
 type Variant = Pick<ProxyOptions, "tls" | "edit">;
 

@@ -8,7 +8,7 @@ import { lmdbStorage } from "coppice/lmdb";
 import { hideFromVite } from "coppice/http";
 import { build, createServer } from "vite";
 import { expect, it, onTestFinished } from "vitest";
-import { freePort } from "../support/attached-server.ts";
+import { unusedPort } from "../support/ports.ts";
 
 const SECRET = "a stored note";
 
@@ -26,7 +26,7 @@ const LAYOUTS = [
 ];
 
 async function serve(root: string, base: string, hides: boolean) {
-  const port = await freePort();
+  const port = await unusedPort();
   const plugins = hides ? [hideFromVite()] : [];
   const server = { port, host: "127.0.0.1", watch: null, fs: { allow: [dirname(root)] } };
   const vite = await createServer({ configFile: false, logLevel: "silent", root, base, plugins, server });

@@ -16,8 +16,9 @@ import { join } from "node:path";
 import { parseAst } from "vite";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
-import { ACCESS, freePort, writeThrough } from "../support/attached-server.ts";
+import { ACCESS, writeThrough } from "../support/attached-server.ts";
 import { runnableFilesOf, snippetsOf } from "../support/snippets.ts";
+import { unusedPort } from "../support/ports.ts";
 
 const root = join(import.meta.dirname, "../..");
 
@@ -56,7 +57,7 @@ test("the README's client and server have at most 8 statements, imports included
 });
 
 test("the README's server takes a write", { tags: "deep" }, async () => {
-  const [folder, port] = [project(), await freePort()];
+  const [folder, port] = [project(), await unusedPort()];
   const given = `import { createServer } from "node:http";
     const httpServer = createServer((_, response) => response.end("Hello")).listen(process.env.PORT, "localhost");
     const sessions = new Map([["ann", { id: "ann", rules: { write: [["board"]] } }]]);`;
@@ -66,13 +67,13 @@ test("the README's server takes a write", { tags: "deep" }, async () => {
 });
 
 test("Fastify", { tags: "deep" }, async () => {
-  const port = await freePort();
+  const port = await unusedPort();
   await start(project(), port, "fastify-server.js");
   expect(await writeThrough(port, "a")).toEqual({ a: true });
 });
 
 test("the plugin for Vite leaves hot reloading alone, and survives a restart", { tags: "deep" }, async () => {
-  const [folder, port] = [project(), await freePort()];
+  const [folder, port] = [project(), await unusedPort()];
   const output = await start(folder, port, "node_modules/vite/bin/vite.js", "--port", String(port));
   expect(await writeThrough(port, "a")).toEqual({ a: true });
   const hot = new WebSocket(`ws://localhost:${port}/`, "vite-hmr");

@@ -6,9 +6,9 @@ import { createNode } from "coppice";
 import { defineTable, openTable, unchecked } from "coppice/collections";
 import { libp2pTransport, pairing } from "coppice/libp2p";
 import { expect, onTestFinished, test } from "vitest";
-import { freePort } from "../support/attached-server.ts";
 import { runnableFilesOf } from "../support/snippets.ts";
 import { temporaryDirectory } from "../support/temporary.ts";
+import { unusedPort } from "../support/ports.ts";
 
 function start(cwd: string, ...args: string[]) {
   const child = spawn(process.execPath, ["shopping.mjs", ...args], { cwd, stdio: ["pipe", "pipe", "inherit"] });
@@ -24,9 +24,9 @@ test("the shopping list of docs/guides/peer-apps.md pairs, and catches up after 
   const files = await runnableFilesOf("docs/guides/peer-apps.md");
   writeFileSync(join(folder, "shopping.mjs"), files.get("shopping.js") ?? "");
 
-  const laptop = start(folder, "laptop", String(await freePort()));
+  const laptop = start(folder, "laptop", String(await unusedPort()));
   await expect.poll(() => laptop.output).toContain("List:");
-  const port = String(await freePort());
+  const port = String(await unusedPort());
   const phone = start(folder, "phone", port, /Pair with: (\S+)/.exec(laptop.output)?.[1] ?? "");
   phone.input.write("milk\ntea\n");
   await expect.poll(() => laptop.output).toContain("List: milk, tea\n");

@@ -6,8 +6,8 @@ import type { GroupId } from "coppice";
 import { type Feed, type FeedChange, type FeedOptions, changeFeed } from "coppice/feeds";
 import { Webhook } from "standardwebhooks";
 import { expect, onTestFinished } from "vitest";
-import { unusedPort } from "../support/reverse-proxy.ts";
 import { type Card, WAIT, cards } from "./sink.test-support.ts";
+import { unusedPort } from "../support/ports.ts";
 
 type Key = readonly [string, number];
 type Options = Pick<FeedOptions<never>, "sweep" | "timeoutMs" | "batchSize"> & { table?: typeof cards };

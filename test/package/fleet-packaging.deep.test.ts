@@ -8,7 +8,7 @@ import { Daemon, temporaryDirectory } from "../daemon/daemon.test-support.ts";
 import { INCREMENT, TOKEN, call, fleetDatabase } from "../daemon/fleet.test-support.ts";
 import { NO_FLEETS, canRunFleets } from "../support/fleet-database.ts";
 import { IMAGE_VARIABLES, type POD, mapValues, packaged } from "../support/packaging.ts";
-import { unusedPort } from "../support/reverse-proxy.ts";
+import { unusedPort } from "../support/ports.ts";
 
 type Variables = Record<string, string>;
 

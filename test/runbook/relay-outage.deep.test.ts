@@ -2,11 +2,11 @@
 import { expect, test } from "vitest";
 import { Daemon, coppice, temporaryDirectory } from "../daemon/daemon.test-support.ts";
 import { type Service, startService } from "../support/packaging.ts";
-import { unusedPort } from "../support/reverse-proxy.ts";
 import { compare } from "./comparison.ts";
 import { type Endpoint, endpointOf, request } from "./endpoint.ts";
 import { Ledger } from "./ledger.ts";
 import { Writer } from "./writer.ts";
+import { unusedPort } from "../support/ports.ts";
 
 const GROUPS = 100;
 

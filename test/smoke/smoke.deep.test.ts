@@ -10,9 +10,10 @@ import { libp2pTransport } from "coppice/libp2p";
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import { NO_CHROMIUM, findChromium, launchBrowser } from "../browser/chromium.ts";
-import { ACCESS, freePort, writeThrough } from "../support/attached-server.ts";
+import { ACCESS, writeThrough } from "../support/attached-server.ts";
 import { runnableFilesOf } from "../support/snippets.ts";
 import { bin, copyExample, environment, install, nodeOf, project, remove, run } from "./project.ts";
+import { unusedPort } from "../support/ports.ts";
 
 const DENO_PERMISSIONS = ["read", "write", "env", "ffi", "sys", "net"].map((name) => `--allow-${name}`);
 
@@ -120,7 +121,7 @@ test.for(["turbopack", "webpack"])("Next.js with %s", async (bundler) => {
 async function startOwnServer(file: string, directory: string, text: string): Promise<number> {
   const examples = await runnableFilesOf("docs/guides/frameworks.md");
   for (const name of ["sync.js", file]) writeFileSync(join(project, directory, name), examples.get(name) ?? "");
-  const [cwd, port] = [join(project, directory), await freePort()];
+  const [cwd, port] = [join(project, directory), await unusedPort()];
   writeFileSync(join(cwd, "access.js"), ACCESS);
   rmSync(join(cwd, "data"), { recursive: true, force: true });
   // In development, Next.js asks the registry for its latest version. That request goes to this server instead.

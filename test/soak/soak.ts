@@ -1,8 +1,8 @@
-import { type AddressInfo, createServer } from "node:net";
 import { gCounter, lwwMap } from "@coppice/crdt";
 import { type Node, type PeerStatus, createNode } from "@coppice/replication";
 import { type Libp2pTransportOptions, libp2pTransport } from "@coppice/replication/libp2p";
 import { LoopbackProxy } from "../support/loopback-proxy.ts";
+import { unusedPort } from "../support/ports.ts";
 
 /** A measurement, after garbage collection. */
 export interface Figures {
@@ -46,7 +46,7 @@ const notes = lwwMap<string>();
  * link in one of the ways below, and waits for the next.
  */
 export async function soak(options: SoakOptions): Promise<SoakReport> {
-  const port = await freePort();
+  const port = await unusedPort();
   await using proxy = await LoopbackProxy.open(0, port);
   // It announces the proxy, or the dialler would learn the way around it.
   const announce = [`/ip4/127.0.0.1/tcp/${proxy.port}`];
@@ -94,14 +94,6 @@ async function start(name: string, options: Libp2pTransportOptions): Promise<Nod
 
 /** What breaking links leads to. */
 const EXPECTED = new Set(["DIAL_FAILED", "NOT_ADMITTED"]);
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const port = (server.address() as AddressInfo).port;
-  await new Promise<void>((resolve) => server.close(() => resolve()));
-  return port;
-}
 
 type Break = readonly [kind: string, breakIt: () => Promise<void>];
 

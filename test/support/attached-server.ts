@@ -1,19 +1,9 @@
 // What the tests of the servers in docs/guides/frameworks.md share.
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import { createNode, lwwMap } from "coppice";
 import { webSocketTransport } from "coppice/websocket";
 
 /** The file `access.js` that the examples import. */
 export const ACCESS = 'export const identify = (id) => ({ id, rules: { write: [["board"]] } });';
-
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 /** Writes a key as a new client, and resolves to the group's value once the server has confirmed that. */
 export async function writeThrough(port: number, key: string): Promise<unknown> {

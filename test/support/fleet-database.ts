@@ -6,7 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestProject } from "vitest/node";
 import { type PostgresServer, PGBOUNCER, hasPostgres, postgresUrl, startPostgres } from "./postgres-server.ts";
-import { isInstalled, unusedPort } from "./reverse-proxy.ts";
+import { isInstalled } from "./reverse-proxy.ts";
+import { unusedPort } from "./ports.ts";
 
 export const canRunFleets: boolean = hasPostgres && existsSync(PGBOUNCER) && isInstalled("nginx");
 export const NO_FLEETS = "needs PostgreSQL, PgBouncer and nginx";

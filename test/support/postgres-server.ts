@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { appendFileSync, existsSync, readdirSync, statSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { unusedPort } from "./reverse-proxy.ts";
+import { unusedPort } from "./ports.ts";
 
 const run = promisify(execFile);
 const VERSIONS = "/usr/lib/postgresql";

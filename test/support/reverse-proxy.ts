@@ -1,11 +1,10 @@
 // Runs nginx or Caddy on loopback with the configuration from `packaging`, changing only addresses and file names.
 import { spawn, spawnSync } from "node:child_process";
-import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { get } from "node:http";
 import { createRequire } from "node:module";
-import { connect, createServer } from "node:net";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,7 +15,7 @@ const PACKAGING = join(createRequire(import.meta.url).resolve("coppice/package.j
 export type ProxyName = "nginx" | "caddy";
 
 export interface ProxyOptions {
-  /** From {@link unusedPort}. */
+  /** From `unusedPort`. */
   readonly port: number;
   /** The URLs of the nodes. */
   readonly nodes: readonly string[];
@@ -34,18 +33,6 @@ export interface ReverseProxy {
 
 export function isInstalled(name: ProxyName): boolean {
   return spawnSync(name, [name === "nginx" ? "-v" : "version"]).status === 0;
-}
-
-/** A port below the range from which the system assigns ports, so that no connection takes it before the proxy starts. */
-export async function unusedPort(): Promise<number> {
-  for (let attempt = 0; attempt < 100; attempt++) {
-    const port = randomInt(12_000, 32_000);
-    const server = createServer().listen(port, "127.0.0.1");
-    if ((await once(server, "listening").catch(() => undefined)) === undefined) continue;
-    await once(server.close(), "close");
-    return port;
-  }
-  throw new Error("found no unused port");
 }
 
 export async function startProxy(name: ProxyName, options: ProxyOptions): Promise<ReverseProxy> {

@@ -9,7 +9,8 @@ import type * as Coppice from "coppice";
 import type * as Http from "coppice/http";
 import { beforeEach, inject, vi } from "vitest";
 import { NO_FLEETS, fleetUrl } from "./fleet-database.ts";
-import { drainAndStop, startProxy, unusedPort } from "./reverse-proxy.ts";
+import { drainAndStop, startProxy } from "./reverse-proxy.ts";
+import { unusedPort } from "./ports.ts";
 
 const ports = inject("fleetPorts");
 

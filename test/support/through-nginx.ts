@@ -1,7 +1,8 @@
 // Setup of the vitest project `nginx`: each gateway that a test starts gets its own nginx, and `gateway.url` leads through it.
 import type * as Http from "coppice/http";
 import { beforeEach, vi } from "vitest";
-import { drainAndStop, isInstalled, startProxy, unusedPort } from "./reverse-proxy.ts";
+import { drainAndStop, isInstalled, startProxy } from "./reverse-proxy.ts";
+import { unusedPort } from "./ports.ts";
 
 const hasNginx = isInstalled("nginx");
 

@@ -7,7 +7,7 @@ import { adopt } from "../../harness/children.ts";
 import type { Report } from "../../harness/report.ts";
 import { LoopbackProxy } from "../../support/loopback-proxy.ts";
 import { PGBOUNCER, type PostgresServer } from "../../support/postgres-server.ts";
-import { unusedPort } from "../../support/reverse-proxy.ts";
+import { unusedPort } from "../../support/ports.ts";
 
 const STARTS_MAX = 100;
 

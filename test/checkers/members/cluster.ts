@@ -4,13 +4,13 @@ import type { Finding, Report } from "../../harness/report.ts";
 import { EndedError } from "../../harness/subprocess.ts";
 import { until } from "../../harness/waiting.ts";
 import { LoopbackProxy } from "../../support/loopback-proxy.ts";
-import { unusedPort } from "../../support/reverse-proxy.ts";
 import { GROUPS, type Views } from "./groups.ts";
 import { History, type Write } from "./history.ts";
 import { Member } from "./member.ts";
 import { type Duty, judgeGroup, ownWrites } from "./oracle.ts";
 import type { Order } from "./program.ts";
 import type { SmallDisk } from "./small-disk.ts";
+import { unusedPort } from "../../support/ports.ts";
 
 export const SHAPES = ["mesh", "ring", "line"] as const;
 export type Shape = (typeof SHAPES)[number];

@@ -3,10 +3,11 @@ import { join } from "node:path";
 import { createNetworkKey } from "coppice/libp2p";
 import type { Report } from "../../../harness/report.ts";
 import { until } from "../../../harness/waiting.ts";
-import { type ReverseProxy, isInstalled, startProxy, unusedPort } from "../../../support/reverse-proxy.ts";
+import { type ReverseProxy, isInstalled, startProxy } from "../../../support/reverse-proxy.ts";
 import { type Answer, Daemon } from "./daemon.ts";
 import { GROUPS, ROSTER_DOMAIN, pathOf } from "./groups.ts";
 import { Network } from "./network.ts";
+import { unusedPort } from "../../../support/ports.ts";
 
 const SIZE = 3;
 /** So small that nginx often ends a connection between a write and its removal. */

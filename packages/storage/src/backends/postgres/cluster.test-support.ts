@@ -1,8 +1,9 @@
 // A PostgreSQL server and PgBouncer on loopback, for tests that reconfigure or stop them.
 import { execFile, spawn, spawnSync } from "node:child_process";
+import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { chmodSync, chownSync, existsSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -18,12 +19,16 @@ const bin = existsSync(VERSIONS) ? `${VERSIONS}/${readdirSync(VERSIONS).toSorted
 export const hasPostgres = existsSync(`${bin}/initdb`) && spawnSync("openssl", ["version"]).status === 0;
 export const hasPgBouncer = existsSync(PGBOUNCER);
 
+/** The port is below those that the system assigns, so no connection takes it before the server starts. */
 export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), "close");
-  return port;
+  for (let attempt = 0; attempt < 100; attempt++) {
+    const port = randomInt(12_000, 32_000);
+    const server = createServer().listen(port, "127.0.0.1");
+    if ((await once(server, "listening").catch(() => undefined)) === undefined) continue;
+    await once(server.close(), "close");
+    return port;
+  }
+  throw new Error("found no free port");
 }
 
 export async function query(address: string, text: string): Promise<readonly Record<string, unknown>[]> {
