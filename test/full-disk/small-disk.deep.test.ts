@@ -23,9 +23,18 @@ const ENGINES = (["level", "lmdb", "sqlite"] as const).filter((name) => name !==
 const plans = fc.record({
   diskMib: fc.constantFrom(8, 24, 60, 130),
   valueBytes: fc.constantFrom(20_000, 200_000, 900_000),
-  restarts: fc.boolean(),
+  restarts: fc.constantFrom(0, 1, 2),
   isScattered: fc.boolean(),
+  // What remains must be rewritten, so deleting little needs more room than deleting much.
+  deletes: fc.constantFrom("two of three", "the oldest quarter"),
 });
+const FOUND = {
+  diskMib: 60,
+  valueBytes: 200_000,
+  restarts: 2,
+  isScattered: false,
+  deletes: "the oldest quarter",
+} as const;
 
 async function mount(mebibytes: number): Promise<string | undefined> {
   const disk = SmallDisk.mount(join(await temporaryDirectory(), "disk"), mebibytes);
@@ -50,12 +59,12 @@ const cases = ENGINES.flatMap((engine) =>
     seed,
     ...fc.sample(fc.noBias(plans), { seed, numRuns: 1 })[0],
   })),
-);
+).concat({ engine: "level", seed: 0, ...FOUND });
 
 test.for(cases)(
   "$engine, seed $seed: a disk of $diskMib MiB that values of $valueBytes bytes have filled can be emptied",
   { timeout: 600_000 },
-  async ({ engine, diskMib = 0, valueBytes = 0, restarts, isScattered }, { skip }) => {
+  async ({ engine, diskMib = 0, valueBytes = 0, restarts = 0, isScattered, deletes }, { skip }) => {
     const path = (await mount(diskMib)) ?? skip("mounting a file system is not permitted");
     const start = (): Promise<Node> =>
       createNode({ types: [register], storage: STORAGES[engine](join(path, "data")), onNotice() {} });
@@ -75,9 +84,10 @@ test.for(cases)(
     // A journal and a snapshot each hold a value.
     expect(2 * stored.size * valueBytes).toBeGreaterThan(0.35 * diskMib * MIB);
 
-    if (restarts) node = await node.close().then(start, start);
+    for (let n = 0; n < restarts; n++) node = await node.close().then(start, start);
+    const count = stored.size;
     for (const [index, id] of [...stored.keys()].entries()) {
-      if (index % 3 === 2) continue;
+      if (deletes === "two of three" ? index % 3 === 2 : index > count / 4) continue;
       await node.delete(id);
       stored.delete(id);
     }

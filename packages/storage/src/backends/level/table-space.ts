@@ -26,6 +26,11 @@ export function bufferFor(freeBytes: number, bytesMax: number): number {
   );
 }
 
+/** LevelDB's default, or on a low disk its minimum. With larger tables, one step of a compaction would not fit into the reserve. */
+export function tableFor(freeBytes: number): number {
+  return bufferFor(freeBytes, Infinity) < 8 << 20 ? 1 << 20 : 2 << 20;
+}
+
 /** The most that one step of a compaction writes before it frees anything. `listing` is the property `leveldb.sstables`. */
 export function bytesToCompact(listing: string, tableBytes: number, logBytes: number, liveBytes: number): number {
   let [level, upper, largest, total] = [0, logBytes, 0, logBytes];
