@@ -11,14 +11,21 @@ import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
 export const map = lwwMap<string>();
 export const types = [map, ...attachmentTypes];
 
-export async function startDevice(options: Libp2pTransportOptions & { data?: string } = {}) {
-  const { data = await temporaryDirectory(), ...rest } = options;
+export async function startDevice(
+  options: Libp2pTransportOptions & { data?: string; replicate?: "opened" | undefined } = {},
+) {
+  const { data = await temporaryDirectory(), replicate, ...rest } = options;
   const [devices, notices] = [pairing(), [] as string[]];
   const onNotice = ({ code, message }: { code: string; message: string }) => void notices.push(`${code} ${message}`);
   const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], admission: devices, ...rest });
   const node = await createNode({ types, storage: levelStorage(data), transport, onNotice });
   onTestFinished(() => node.close());
-  const optionsOf = (id: string) => ({ types, storage: levelStorage(join(data, "spaces", id)), onNotice });
+  const optionsOf = (id: string) => ({
+    types,
+    storage: levelStorage(join(data, "spaces", id)),
+    onNotice,
+    ...(replicate && { replicate }),
+  });
   return { node, devices, data, notices, spaces: await openSpaces(devices, optionsOf) };
 }
 

@@ -34,6 +34,7 @@ export async function deleteFile(
     size: Math.max(entry?.size ?? 0, size),
     hash: entry?.hash || hash,
   };
+  if (!isAbandoned && (await groups.isOut())) return await deleteWhileOut(groups, known, signal);
   const knowsAll = knowsAllParts(groups, known);
   const hasManifest = known.hash === "" || groups.node.group(groups.partId(id, "manifest")) !== undefined;
   // A full disk takes no entry until the parts are gone. A deleted manifest hides the entry, and the background removes it.
@@ -46,6 +47,21 @@ export async function deleteFile(
   await groups.deleteParts(id, isAbandoned ? [] : groups.partIds(id, known.size), signal);
   await groups.calls.unkeep(groups.fileId(id));
   return await unlessFull(finishSoon(groups, index, known, knowsAll, signal));
+}
+
+/**
+ * A removed device withdraws its tombstones if it returns, but its writes to the index would count. So it leaves the entry, which the
+ * deleted manifest hides. Without a mark, only a manifest that goes first lets the background finish after a crash.
+ */
+async function deleteWhileOut(
+  groups: FileGroups,
+  { id, size }: Entry,
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
+  await groups.deleteGroups([groups.partId(id, "manifest")], signal);
+  await groups.deleteGroups(groups.partIds(id, size), signal);
+  await groups.calls.unkeep(groups.fileId(id));
+  return true;
 }
 
 async function mark(index: Index, entry: Entry, deletedBy?: string): Promise<boolean> {
@@ -152,9 +168,13 @@ export async function followDeletion(
   // A restore begins later epochs, and the news that it has brought the manifest back may come after the parts.
   const isAfter = (other: number): boolean => epoch % 2 === 0 && epoch > other;
   const isDeleted = isAfter(Math.max(0, ...groups.held(id).map((group) => group.epoch)));
+  const isMember = groups.node.login === undefined;
+  // That peer may yet object to the tombstones of a device that returns.
+  if (isDeleted && isMember && (asked?.[0]?.epoch ?? 0) % 2 === 1 && isUnmarked(index, id)) return false;
   const isCleared = !isDeleted || (await clear(groups, id, mayDelete(index), signal));
+  const isOut = await groups.isOut();
   const entry = index && entryOf(index, id);
-  if (index === undefined || entry === undefined) return isCleared;
+  if (index === undefined || entry === undefined || (isOut && isUnmarked(index, id))) return isCleared;
   const isMarked = entry.state === "deleting";
   if (entry.deletedBy !== undefined && !isDeleted && !(await hasBegun(groups, entry, signal)))
     return entry.deletedBy === groups.node.id ? await repeatOrWithdraw(groups, index, entry, signal) : false;
@@ -166,6 +186,10 @@ export async function followDeletion(
   const answer = await askAndRepeat(groups, index, entry, true, signal);
   if (answer === "unknown" && !groups.isPartial) return await finishAlone(groups, index, entry, signal);
   return answer === "deleted" && (await removeEntry(index, id)) && isCleared;
+}
+
+function isUnmarked(index: Index | undefined, id: string): boolean {
+  return ((index && entryOf(index, id))?.state ?? "deleting") !== "deleting";
 }
 
 /** Whether the server has accepted a tombstone of a file. Only that shows that the author of its mark may delete it. */

@@ -15,6 +15,7 @@ import { addPass } from "../../transports/libp2p/pairing/passes.ts";
 import type { AdmissionRoll } from "../../transports/libp2p/pairing/roll.ts";
 import type { Node } from "../../roles/member/node.ts";
 import { abandon } from "../../node/abandon.ts";
+import { roleOf } from "../../node/base-node.ts";
 import { isErasable, resolveStorage } from "../../node/node-storage.ts";
 import { checkNames, invalid } from "../../basics/option-checks.ts";
 import type { PeerId } from "../../transport.ts";
@@ -84,6 +85,7 @@ export class OpenSpace implements Space {
     const links = checkPeerOptions({ admission: this.pairing, heartbeatMs }, parseAnyAddress);
     const transport = new LinkTransport(links, async (_context, gate) => shared.hostOf(this.id, gate, { start, stop }));
     this.node = await createNode({ ...options, storage, transport });
+    roleOf(this.node).driver.ownDevices = () => this.people().find(({ isMe }) => isMe)?.devices ?? [this.node.id];
     this.#devices = DevicePairing.devicesOf(this.pairing);
     this.isRunning = true;
     spaceNodes.set(key, this.node);

@@ -30,6 +30,11 @@ export class FileCalls {
     return askPeers(this.#role, ids, isPatient, signal);
   }
 
+  /** See `Role.isOut`. */
+  async isOut(): Promise<boolean> {
+    return this.#role.isOut?.() === true;
+  }
+
   /** See `Role.deleteUnseen`. */
   async deleteUnseen(id: GroupId, typeName: string, epoch: number, signal: Signal): Promise<void> {
     this.#role.checkDomain(id);

@@ -11,6 +11,8 @@ const ASK_AGAIN_MS = 1000;
 /** One answer without the promise may belong to an ordinary write. */
 const UNDURABLE_MAX = 2;
 
+export type Counts = (peer: Peer, group: Group) => boolean;
+
 /** The last event of one actor. A peer that has it has all before it. */
 interface Question {
   readonly group: Group;
@@ -22,10 +24,13 @@ interface Question {
 /**
  * Resolves to the groups that are proved. The questions leave together, so that a peer syncs once for all. It gives up without a
  * link, and when no answer has come for a while.
+ *
+ * @param counts whether the answer of a lasting peer about a group is a proof
  */
 export async function prove(
   role: Role,
   groups: readonly Group[],
+  counts: Counts,
   signal: AbortSignal | undefined,
 ): Promise<Set<Group>> {
   const { driver } = role;
@@ -33,7 +38,7 @@ export async function prove(
   const open = new Map(groups.flatMap((group) => questionsAbout(role, group)).map((it) => [nameOf(it.reminder), it]));
   let [askedAt, heardAt] = [-Infinity, performance.now()];
   const witnesses = ({ group, undurable }: Question): Peer[] =>
-    lastingPeers(role, group).filter((peer) => (undurable.get(peer) ?? 0) < UNDURABLE_MAX);
+    lastingPeers(role, group).filter((peer) => counts(peer, group) && (undurable.get(peer) ?? 0) < UNDURABLE_MAX);
   const ask = (): void => {
     const isRepeated = askedAt > -Infinity;
     askedAt = performance.now();
@@ -49,7 +54,7 @@ export async function prove(
   const begin = (done: () => void): (() => void) => {
     const stopHearing = core.onAck((peer, ack) => {
       const question = peer.isLasting ? open.get(nameOf(ack)) : undefined;
-      if (question === undefined || ack.seq < question.reminder.seq) return;
+      if (question === undefined || ack.seq < question.reminder.seq || !counts(peer, question.group)) return;
       if (question.reminder.durable && !ack.durable)
         return void question.undurable.set(peer, (question.undurable.get(peer) ?? 0) + 1);
       open.delete(nameOf(ack));

@@ -3,12 +3,13 @@ import type { GroupId } from "@coppice/storage";
 import { checkAborted } from "@coppice/storage/basics";
 import type { Group } from "../../core/directory/group.ts";
 import { selectionOf } from "../../core/directory/selections.ts";
+import { actorsOf } from "../../core/sync/collection/closed-membership.ts";
 import { ReplicationError } from "../../error.ts";
 import { invalid } from "../../basics/option-checks.ts";
 import { tryToLoad } from "../groups.ts";
 import type { Role } from "../role.ts";
-import { linksSettled } from "./lasting-peers.ts";
-import { prove } from "./proofs.ts";
+import { lastingPeers, linksSettled } from "./lasting-peers.ts";
+import { type Counts, prove } from "./proofs.ts";
 
 /** A peer loads the groups that it is asked about, and a client selects them. So many share one sync. */
 const WAVE_BYTES = 8 * 1024 * 1024;
@@ -40,9 +41,10 @@ export async function release(
   const mayGo = (id: GroupId): boolean => asks || !groupsBelow(role, id).some((group) => needsProof(role, group));
   const copies: Copy[] = [];
   for (const id of files.filter(mayGo)) copies.push(await copyOf(role, id, signal));
-  const sent = copies.filter((copy) => isSent(role, copy));
+  const counts = keepers(role);
+  const sent = copies.filter((copy) => isSent(role, copy) && hasWitness(role, copy, counts));
   for (const wave of waves(sent, ({ states }) => [...states.keys()])) {
-    const proved = await proveCopies(role, wave, signal);
+    const proved = await proveCopies(role, wave, counts, signal);
     // The peers would fail the following waves too.
     if (proved.length === 0) break;
     const free = proved.filter((copy) => !isKept(copy.id) && isFree(role, copy));
@@ -58,7 +60,7 @@ export async function evict(role: Role, id: GroupId, signal: AbortSignal | undef
     throw invalid("this node has no copies to evict; that needs the option replicate");
   await role.driver.setAside.load();
   const copy = await copyOf(role, id, signal);
-  if (!isSent(role, copy) || (await proveCopies(role, [copy], signal)).length === 0) {
+  if (!isSent(role, copy) || (await proveCopies(role, [copy], () => true, signal)).length === 0) {
     const remedy = "connect to a server, or to a device that stores everything on a disk, and try again";
     const message = `no other node has confirmed a stable copy of the attachment ${String(id.at(-1))}; ${remedy}`;
     throw new ReplicationError("NOT_REPLICATED", message);
@@ -66,6 +68,20 @@ export async function evict(role: Role, id: GroupId, signal: AbortSignal | undef
   checkAborted(signal);
   await Promise.all([role.pins.unkeep(id), role.unpin(id)]);
   if (!isPinned(role, id) && isFree(role, copy)) await erase(role, copy);
+}
+
+/** Another person can leave a space, and take its copies along. So only a person's own devices keep that person's files. */
+function keepers({ driver }: Role): Counts {
+  const own = driver.ownDevices?.();
+  return (peer, group) => own === undefined || own.includes(peer.id) || actorsOf(group.vector, own).length === 0;
+}
+
+/** A file that only other people could prove must not hold up the files behind it. */
+function hasWitness(role: Role, { states }: Copy, counts: Counts): boolean {
+  return [...states.keys()].every((group) => {
+    const peers = lastingPeers(role, group);
+    return peers.length === 0 || peers.some((peer) => counts(peer, group));
+  });
 }
 
 function isPinned({ driver }: Role, id: GroupId): boolean {
@@ -101,11 +117,16 @@ function needsProof({ driver: { core, isClient } }: Role, group: Group): boolean
   return !isClient || group.hasJournalTail || core.unseen.ownBeyond(group.vector) > 0;
 }
 
-async function proveCopies(role: Role, copies: readonly Copy[], signal: AbortSignal | undefined): Promise<Copy[]> {
+async function proveCopies(
+  role: Role,
+  copies: readonly Copy[],
+  counts: Counts,
+  signal: AbortSignal | undefined,
+): Promise<Copy[]> {
   const unproved = new Set(copies.flatMap(({ states }) => [...states.keys()].filter((it) => needsProof(role, it))));
   if (unproved.size > 0) await linksSettled(role, false, signal);
   for (const wave of waves([...unproved], (group) => [group])) {
-    const proved = await prove(role, wave, signal);
+    const proved = await prove(role, wave, counts, signal);
     for (const group of proved) unproved.delete(group);
     // Several waves are those of one file.
     if (proved.size < wave.length) break;

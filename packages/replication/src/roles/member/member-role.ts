@@ -251,6 +251,10 @@ export class MemberRole extends LocalRole {
     return this.#nextTurn.then(() => probes.ask(key, typeName, signal));
   }
 
+  isOut(): boolean {
+    return this.#services.members.outside.isOut;
+  }
+
   isBehind(): boolean {
     return this.#services.absent?.isBehind === true || this.#services.absent?.isDialling === true;
   }

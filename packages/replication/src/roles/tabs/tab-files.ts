@@ -30,6 +30,7 @@ export function filesOf(node: BaseNode): Files {
     release: (files, asks, signal) => call("release", [files, asks], signal),
     evict: (file, signal) => call("evict", [file], signal),
     ask: (ids, isPatient, signal) => call("ask", [ids, isPatient], signal),
+    isOut: () => call("isOut", []),
     deleteUnseen: (id, typeName, epoch, signal) => call("deleteUnseen", [id, typeName, epoch], signal),
     keep: (file) => call("keep", [file]),
     unkeep: (file) => call("unkeep", [file]),
@@ -45,6 +46,7 @@ function underRelease(role: Role): Files {
       throw new ReplicationError("NOT_REPLICATED", "another tab runs an earlier version; reload the tabs of this page");
     },
     ask: async () => undefined,
+    isOut: async () => false,
     deleteUnseen: (id, _type, _epoch, signal) =>
       role.delete(id, signal).catch((error: unknown) => {
         if ((error as ReplicationError).code !== "UNKNOWN_GROUP") throw error;

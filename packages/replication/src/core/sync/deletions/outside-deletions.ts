@@ -81,6 +81,11 @@ export class OutsideDeletions {
     if (saved === "new") this.#own = { cause: saved, epochs: this.#laterEpochs() };
   }
 
+  /** Whether this device is out of its membership, or is returning, so that a member may still object to its deletions. */
+  get isOut(): boolean {
+    return this.#cause === "removed" || this.#membership.phase === "removed";
+  }
+
   /** This device has left its members, or has learnt of its removal. */
   removed(): void {
     this.#own = undefined;
