@@ -1,4 +1,5 @@
 // What the commands say after a restore from a file that was cut short, in a directory and in a fleet.
+import { readdirSync } from "node:fs";
 import { randomBytes } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -41,6 +42,9 @@ test("a directory is not ready, and is neither checked nor backed up, until the 
   expect((await fetch(`${daemon.ready.url}/v1/ready`)).status).toBe(503);
   for (const command of [["backup", whole], ["backups", "now"], ["recover"]])
     expect(await run(...command)).toMatchObject(FAILURE);
+  // A script that names its backups by date must not be left with a file that looks like one.
+  expect(await run("backup", join(work, "monday"))).toMatchObject(FAILURE);
+  expect(readdirSync(work).filter((name) => name.startsWith("monday"))).toEqual(["monday.incomplete"]);
   expect(await run("doctor")).toMatchObject({ status: 8, out: expect.stringContaining("repeat it") });
   for (const id of ["orders/:0", "orders/:9"]) expect((await run("set", id, "later", "1")).status).toBe(0);
   await daemon.stop();

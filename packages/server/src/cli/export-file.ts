@@ -25,6 +25,8 @@ export interface ExportOptions extends ClientOptions {
 interface Lack {
   readonly code: "NOT_READY" | "CORRUPT";
   readonly message: string;
+  /** Whether it is known to lack data, so that it must not look like a backup. */
+  readonly isCertain?: true;
 }
 
 const FIRST_COPY: Lack = {
@@ -49,8 +51,9 @@ export async function exportTo(
       const source = await exported(options, signal, history, ended.signal);
       const { chunks, total } = source;
       lack = source.lack;
+      const existing = await stat(target).catch(() => undefined);
       // A part must not replace a complete file.
-      if (lack && !isStandardOutput(target) && (await stat(target).catch(() => undefined))?.isFile() === true)
+      if (lack && !isStandardOutput(target) && (existing?.isFile() ?? lack.isCertain) === true)
         file = `${target}.incomplete`;
       const told = countBlocks(chunks, (blocks, done) => {
         groups = blocks;
@@ -124,7 +127,7 @@ async function lackOf(data: string, storage: string | undefined): Promise<Lack |
 
 async function unfinished(): Promise<Lack> {
   const { UNFINISHED_IMPORT } = await import("@coppice/storage");
-  return { code: "NOT_READY", message: `is no complete backup, because ${UNFINISHED_IMPORT}` };
+  return { code: "NOT_READY", message: `is no complete backup, because ${UNFINISHED_IMPORT}`, isCertain: true };
 }
 
 function lackAfter(loss: string | undefined, command: string): Lack | undefined {
