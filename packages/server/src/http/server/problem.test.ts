@@ -23,6 +23,12 @@ test("an unexpected error keeps its text to itself", () => {
   expect(JSON.stringify(problem)).not.toContain("secret");
 });
 
+test.each(["ENOSPC", "EDQUOT"])("%s on a file of the daemon is a full disk, and shows no path", (code) => {
+  const problem = toProblem(Object.assign(new Error("/secret/tokens.json"), { code }));
+  expect(problem).toMatchObject({ status: 507, code: "FULL" });
+  expect(JSON.stringify(problem)).not.toContain("secret");
+});
+
 test("what the route knows is added", () => {
   const failure = new RequestFailure(new ReplicationError("TIMEOUT", "m"), { applied: true });
   expect(toProblem(failure)).toMatchObject({ status: 504, code: "TIMEOUT", applied: true });

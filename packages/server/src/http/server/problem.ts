@@ -142,6 +142,9 @@ function knownError(error: unknown): { code: ErrorCode; message: string } | unde
   if (error instanceof StorageError || error instanceof ServerError) return error;
   // By name: only views throw it, and a node without them need not load that package.
   if (error instanceof Error && error.name === "CollectionError") return error as CollectionError;
+  // The daemon's own files, such as its tokens, do not go through a storage.
+  if (error instanceof Error && "code" in error && (error.code === "ENOSPC" || error.code === "EDQUOT"))
+    return { code: "FULL", message: "the node's disk is full: free some space, and try again" };
   // What a signal of `AbortSignal.timeout` leaves behind.
   if (error instanceof DOMException && error.name === "TimeoutError")
     return { code: "TIMEOUT", message: error.message };

@@ -51,10 +51,14 @@ async function* tellOf<Result>(work: Work<Result>, closing: AbortSignal): AsyncG
     (result) => eventOf("result", result),
     (error: unknown) => eventOf("error", toProblem(error)),
   );
+  let hasBegun = false;
   try {
     for (;;) {
       const last = await Promise.race([finished, sleep(TELL_MS, undefined, { ref: false })]);
       if (latest !== undefined) yield eventOf("progress", latest);
+      // The head leaves with the first chunk, and a command waits only so long for it.
+      else if (last === undefined && !hasBegun) yield ": working\n\n";
+      hasBegun = true;
       if (last === undefined) continue;
       yield last;
       return;
