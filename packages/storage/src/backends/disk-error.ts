@@ -29,9 +29,8 @@ export function explainDiskError(
   }
   if (isDiskFull(cause)) {
     const enough = bytesToGoOn === undefined ? "" : ` (${Math.ceil(bytesToGoOn() / 2 ** 20)} MiB are enough)`;
-    const advice = `free space${enough}; writes then resume, and nothing acknowledged is lost`;
-    const warning = "On a full disk it may not open again";
-    return new StorageError("FULL", `${name}: the disk is full: ${advice}. ${warning}`, { cause });
+    const advice = `free space${enough} so that it can open. Writes resume once it also has its reserve, of at most 64 MiB`;
+    return new StorageError("FULL", `${name}: the disk is full: ${advice}. Nothing acknowledged is lost`, { cause });
   }
   // On a read-only file system Node.js says of a directory that it cannot make that its parent is missing.
   if (/EACCES|EPERM|EROFS|Permission denied|Read-only file system|readonly database|ENOENT.* mkdir/i.test(text)) {
