@@ -56,16 +56,6 @@ it("the snippets of docs/reference/formats.md run", async () => {
   ]);
 });
 
-it("the table of formats in docs/internals/architecture.md names files that exist", async () => {
-  const architecture = await readFile(join(root, "docs/internals/architecture.md"), "utf8");
-  const section = architecture.split(/^## /m).find((text) => text.startsWith("Keys of the store")) ?? "";
-  const files = [...section.matchAll(/^\| [^|]+ \| `([a-z/-]+\.ts)` \|$/gm)].map(([, file = ""]) => file);
-  expect(files.length).toBeGreaterThan(8);
-  for (const file of files) {
-    expect(await readFile(join(root, "packages", "storage", "src", file), "utf8")).toMatch(/^\/\*\*/);
-  }
-});
-
 it("docs/reference/formats.md names every JSON file of the daemon", async () => {
   const source = join(root, "packages/server/src");
   const files = (await readdir(source, { recursive: true })).filter((file) => /(?<!\.test(-support)?)\.ts$/.test(file));

@@ -14,6 +14,7 @@ import { SECTIONS, Transcript } from "./transcript.ts";
 import { Writer } from "./writer.ts";
 
 const LIMIT = { timeout: IS_LARGE ? 7_200_000 : 1_200_000 };
+/** "The storage refuses writes" needs "Moving one domain" before it: its limit on file sizes works only in LevelDB. */
 const SELECTED = new RegExp(process.env["RUNBOOK_ONLY"] ?? "");
 const isLinux = process.platform === "linux";
 
