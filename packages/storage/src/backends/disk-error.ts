@@ -28,8 +28,9 @@ export function explainDiskError(
     return new StorageError("LOCKED", `${name} is in use by ${holder}: ${advice}`, { cause });
   }
   if (isDiskFull(cause)) {
-    const enough = bytesToGoOn === undefined ? "" : ` (${Math.ceil(bytesToGoOn() / 2 ** 20)} MiB are enough)`;
-    const advice = `free space${enough} so that it can open. Writes resume once it also has its reserve, of at most 64 MiB`;
+    const enough =
+      bytesToGoOn === undefined ? "" : ` (${Math.ceil(bytesToGoOn() / 2 ** 20)} MiB are enough) to open it`;
+    const advice = `free space${enough}. Writes resume once the disk has room for the reserve, of at most 64 MiB`;
     return new StorageError("FULL", `${name}: the disk is full: ${advice}. Nothing acknowledged is lost`, { cause });
   }
   // On a read-only file system Node.js says of a directory that it cannot make that its parent is missing.
