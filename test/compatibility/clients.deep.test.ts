@@ -1,4 +1,4 @@
-// A client's storage passes between release 0.2.0 and the checkout.
+// The checkout opens a client's storage that release 0.2.0 has filled.
 import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -19,12 +19,6 @@ async function run(program: string): Promise<unknown> {
   const args = [join(import.meta.dirname, "clients", program), join(import.meta.dirname, "../.."), release, folder];
   return JSON.parse((await promisify(execFile)(process.execPath, args, { timeout: 60_000 })).stdout);
 }
-
-// Copies keep their ids also with a server of 0.2.0, because notes and promises depend on them. That release recognizes a
-// copy by digits that the id needs, so it would count the increment twice. A newer server withholds the group from it.
-test("an increment counts once although a restored device runs 0.2.0 again", async () => {
-  expect(await run("restored-device.mjs")).toEqual([10, 10, 10]);
-});
 
 // That store keeps its random `id`. A server accepts no states, so a rebase makes events of what its snapshot shows
 // (`remains.ts`). Their ids come from the random id, so a backup cannot add them again.

@@ -1,22 +1,16 @@
-/**
- * Takes a built checkout for released: writes down its surface, and adds what it stores to `data/VERSION`. See README.md.
- */
+/** Records a built checkout as a release: adds what it stores to `data/VERSION`. See README.md. */
 import { execFile, execFileSync, spawn, spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { parseArgs, promisify } from "node:util";
 import { hasChromium } from "./lib/chromium.mjs";
-import { startDaemon } from "./lib/daemon.mjs";
 import { openPlace } from "./lib/places.mjs";
 import { hasPostgres } from "./lib/postgres.mjs";
 import { releases } from "./lib/released.mjs";
-import { readRoutes } from "./lib/routes.mjs";
 import { commandOf, createWorkspace, linksOf } from "./lib/workspace.mjs";
-import { deriveCommands } from "./make/commands.mjs";
-import { deriveExports, isInternalEntry } from "./make/exports.mjs";
 import { makeOperated } from "./make/operated.mjs";
 import { makeState } from "./make/state.mjs";
 
@@ -24,37 +18,18 @@ const { values } = parseArgs({
   options: { root: { type: "string" }, "newer-node": { type: "string" }, version: { type: "string" } },
 });
 const kit = fileURLToPath(new URL(".", import.meta.url));
-// The compiler resolves links, and must see each declaration under one path.
-const root = realpathSync(values.root ?? join(kit, "../.."));
+const root = resolve(values.root ?? join(kit, "../.."));
 const newerNode = values["newer-node"] ?? process.env.COPPICE_NEWER_NODE;
 if (!hasPostgres) throw new Error("PostgreSQL is not installed");
+if (newerNode === undefined) throw new Error("SQLite needs Node.js 22.13: name one with --newer-node");
 if (!hasChromium) throw new Error("Chromium is not installed");
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 const version = values.version ?? manifest.version;
 const bin = commandOf(root);
 const folder = join(kit, "data", version);
-if (existsSync(folder)) throw new Error(`${folder} is there already: what was released is never made anew`);
+if (existsSync(folder)) throw new Error(`${folder} is there already: the data of a release is recorded only once`);
 const work = mkdtempSync(join(tmpdir(), "coppice-release-"));
-const npm = ["install", "--prefix", work, "--no-audit", "--no-fund", "typescript@5.9"];
-execFileSync("npm", npm, { stdio: ["ignore", "ignore", "inherit"] });
-const tool = (name) => join(work, "node_modules", name);
 
-// Surface
-const former = JSON.parse(readFileSync(join(kit, "surface/exports.json"), "utf8"));
-writeLines(
-  join(kit, "surface/exports.json"),
-  {
-    ...deriveExports(root, tool("typescript"), former),
-    packed: [...new Set([...Object.keys(manifest.exports).filter((path) => !isInternalEntry(path)), ...former.packed])],
-  },
-  2,
-);
-writeLines(join(kit, "surface/commands.json"), await deriveCommands(bin), 3);
-const daemon = await startDaemon(bin, join(work, "daemon"));
-writeLines(join(kit, "surface/routes.json"), readRoutes((await daemon.call("GET /v1/openapi.json")).body), 3);
-await daemon.stop();
-
-// Stored data
 mkdirSync(folder, { recursive: true });
 const workspace = createWorkspace(join(work, "workspace"), kit, linksOf(root));
 cpSync(join(kit, "make"), join(workspace, "make"), { recursive: true });
@@ -71,6 +46,7 @@ const makers = {
   office: () => makeWith("office"),
   jobs: () => makeWith("jobs", bin),
   photos: () => makeWith("photos", bin),
+  household: () => makeWith("household", bin),
   fleet: () => makeWith("fleet", bin),
   browser: () => makeWith("browser"),
 };
@@ -84,7 +60,6 @@ rmSync(state, { recursive: true });
 
 for (const scheme of ["level", "lmdb", "sqlite", "postgres", "s3"]) {
   const node = scheme === "sqlite" ? newerNode : process.execPath;
-  if (node === undefined) throw new Error("SQLite needs Node.js 22.13: name one with --newer-node");
   for (const mode of ["closed", "killed"]) {
     const name = `${scheme}-${mode}`;
     const location = join(work, name);
@@ -110,6 +85,20 @@ for (const scheme of ["level", "lmdb", "sqlite", "postgres", "s3"]) {
       expected.exports[`backup as of round ${round}`] = { file: "backup.coppice", at, expected: past };
     }
   }
+}
+// A file that began with the first version of the tables differs from a new one. That of 0.1.0 also lacks `auto_vacuum`.
+for (const origin of ["0.1.0", "0.5.0"]) {
+  const name = `sqlite-from-${origin}`;
+  const location = join(work, name);
+  mkdirSync(location);
+  execFileSync("tar", ["-xzf", join(kit, "data", origin, "sqlite-killed.tar.gz"), "-C", location]);
+  const { stores } = JSON.parse(readFileSync(join(kit, "data", origin, "expected.json"), "utf8"));
+  const { sessions } = stores["sqlite-killed"];
+  // Reading starts a node, whose first write converts the file.
+  const read = () => describe(newerNode, "storage", `sqlite:${location}`, JSON.stringify(sessions));
+  await read();
+  pack(location, `${name}.tar.gz`);
+  expected.stores[name] = { scheme: "sqlite", sessions, expected: await read() };
 }
 writeLines(join(folder, "expected.json"), expected, 5);
 

@@ -1,19 +1,16 @@
 /** Checks this checkout, or another built one, against the released versions. See README.md. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { isDue } from "../../scripts/turns.mjs";
 import { hasChromium } from "./lib/chromium.mjs";
 import { hasPostgres } from "./lib/postgres.mjs";
-import { buildReleased, releases } from "./lib/released.mjs";
+import { buildReleased, lastRelease, releases } from "./lib/released.mjs";
 import { commandOf, createWorkspace, linksOf } from "./lib/workspace.mjs";
-import { namedFiles } from "./surface/named.mjs";
 
 const { values } = parseArgs({
   options: {
@@ -29,8 +26,7 @@ const kit = fileURLToPath(new URL(".", import.meta.url));
 const root = resolve(values.root ?? join(kit, "../.."));
 const bin = commandOf(root);
 const scratch = mkdtempSync(join(tmpdir(), "coppice-compat-"));
-const links = linksOf(root);
-const workspace = createWorkspace(join(scratch, "workspace"), kit, links);
+const workspace = createWorkspace(join(scratch, "workspace"), kit, linksOf(root));
 const versions = Object.keys(releases);
 let held = 0;
 let broke = 0;
@@ -83,79 +79,6 @@ async function run(name, args, { node = process.execPath } = {}) {
   if (values.times) console.log(`${name}: ${((performance.now() - begun) / 1000).toFixed(1)} s`);
 }
 
-const PROGRAMS = [
-  ["libp2p", "gateway", "entry-points"],
-  ["storage", "own-backend", "own-transport"],
-  ["types", "documents", "own-type", "cluster"],
-  ["tables", "maps", "lists", "users", "hooks"],
-  ["validation", "sealed", "history", "sign-out", "files"],
-  ["pairing", "own-libp2p"],
-  ["office", "jobs", "photos"],
-  ...(hasPostgres ? [["fleet"]] : []),
-];
-const STRICT = { strict: true, skipLibCheck: false, target: "es2022" };
-const FOR_NODE = {
-  module: "nodenext",
-  lib: ["es2023", "esnext.disposable"],
-  types: ["node"],
-  allowJs: true,
-  rootDir: ".",
-  outDir: "out",
-};
-const FOR_PAGES = {
-  module: "esnext",
-  moduleResolution: "bundler",
-  customConditions: ["browser"],
-  lib: ["es2023", "dom"],
-  types: [],
-  noEmit: true,
-};
-
-/** Compiles programs, and tells of each line that `claims` says something of. */
-async function compile(name, options, include, claims = new Map()) {
-  const project = join(workspace, `${name}.json`);
-  writeFileSync(project, JSON.stringify({ compilerOptions: { ...STRICT, ...options }, include }));
-  const manifest = createRequire(import.meta.url).resolve("typescript/package.json");
-  const args = [join(dirname(manifest), "bin/tsc"), "-p", project, "--pretty", "false"];
-  const child = start(process.execPath, args);
-  const closed = once(child, "close");
-  const lines = [];
-  for await (const line of createInterface({ input: child.stdout })) lines.push(line);
-  const [status] = await closed;
-  if (status !== 0 && lines.length === 0) return tell(`broke ${name} compile: the compiler ended with ${status}`);
-  const wrong = new Set();
-  for (const line of lines.filter((text) => text.includes("error "))) {
-    const [, file, at, message] = /^(.+?)\((\d+),\d+\): error (.*)$/.exec(line) ?? [];
-    // What is wrong in the declarations of others is not ours; in those of the packages, names would mean anything.
-    if (file?.includes("/node_modules/")) continue;
-    const claim = claims.get(file)?.[at - 1] ?? `${name} compile`;
-    wrong.add(claim);
-    tell(`broke ${claim}: ${message === undefined ? line : `${message} (${file}, line ${at})`}`);
-  }
-  for (const claim of [`${name} compile`, ...[...claims.values()].flat()]) {
-    if (claim !== undefined && !wrong.has(claim)) tell(`held ${claim}`);
-  }
-}
-
-async function checkPrograms() {
-  const surface = JSON.parse(readFileSync(join(kit, "surface/exports.json"), "utf8"));
-  const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-  for (const path of surface.packed) {
-    const file = exports[path]?.default ?? exports[path];
-    const what = `the package that people install exports ${path}`;
-    tell(typeof file === "string" && existsSync(join(root, file)) ? `held ${what}` : `broke ${what}: it is gone`);
-  }
-  const files = namedFiles(surface);
-  mkdirSync(join(workspace, "named"));
-  for (const { name, text } of files) writeFileSync(join(workspace, "named", name), text);
-  const claims = new Map(files.map(({ name, claims: lines }) => [`named/${name}`, lines]));
-  await compile("programs", FOR_NODE, ["surface/programs", "named"], claims);
-  return PROGRAMS.map((names) => {
-    const files = names.map((name) => `out/surface/programs/${name}.js`);
-    return () => run(`programs ${names.join(", ")}`, ["surface/run-programs.mjs", ...files]);
-  });
-}
-
 const keeps = (version, name) => existsSync(join(kit, "data", version, `${name}.tar.gz`));
 
 /** What a released version has stored. */
@@ -166,39 +89,33 @@ function storedBy(version) {
   if (newerNode !== undefined) checks.push(() => run(`${version} in SQLite`, stored("sqlite"), { node: newerNode }));
   if (hasPostgres && keeps(version, "postgres-closed"))
     checks.push(() => run(`${version} in PostgreSQL`, stored("postgres")));
-  if (keeps(version, "application"))
-    checks.push(() => run(`${version} application`, ["data/application-stored.mjs", folder, scratch]));
-  if (keeps(version, "operated"))
-    checks.push(() => run(`${version} operated`, ["data/operated.mjs", folder, scratch, bin]));
-  if (keeps(version, "devices"))
-    checks.push(() => run(`${version} devices`, ["data/devices-stored.mjs", folder, scratch]));
-  if (keeps(version, "office"))
-    checks.push(() => run(`${version} office`, ["data/office-stored.mjs", folder, scratch]));
-  if (keeps(version, "jobs")) checks.push(() => run(`${version} jobs`, ["data/jobs-stored.mjs", folder, scratch, bin]));
-  if (keeps(version, "photos"))
-    checks.push(() => run(`${version} photos`, ["data/photos-stored.mjs", folder, scratch, bin]));
-  if (hasPostgres && keeps(version, "fleet"))
-    checks.push(() => run(`${version} fleet`, ["data/fleet-stored.mjs", folder, scratch, bin]));
+  const open = (name, program) => checks.push(() => run(`${version} ${name}`, [program, folder, scratch, bin]));
+  // The daemon of the last release is checked in `besideLastRelease`.
+  if (version !== lastRelease) open("daemon", "data/daemons.mjs");
+  if (keeps(version, "operated")) open("operated", "data/operated.mjs");
+  for (const name of ["application", "devices", "office", "jobs", "photos", "household", "fleet"])
+    if (keeps(version, name) && (name !== "fleet" || hasPostgres)) open(name, `data/${name}-stored.mjs`);
   return checks;
 }
 
-/** How the state of its daemons, its nodes and its clients get on with this version. */
-async function besideReleased(version) {
-  // Older releases take turns in CI, but every run opens the data of their daemons.
-  if (version !== versions.at(-1) && !isDue(`beside ${version}`))
-    return await run(`${version} daemon`, ["data/daemons.mjs", join(kit, "data", version), scratch, bin]);
-  const built = await buildReleased(version);
-  const released = createWorkspace(join(scratch, `released-${version}`), kit, linksOf(built));
-  const both = [released, workspace, version, scratch];
-  const commands = [join(kit, "data", version), scratch, bin, commandOf(built)];
+/** Links the daemons, nodes and clients of the last release with those of this version. */
+async function besideLastRelease() {
+  const built = await buildReleased(lastRelease);
+  const released = createWorkspace(join(scratch, "released"), kit, linksOf(built));
+  const both = [released, workspace, lastRelease, scratch];
+  const commands = [join(kit, "data", lastRelease), scratch, bin, commandOf(built)];
   const parts = {
     daemon: ["data/daemons.mjs", ...commands],
     wire: ["data/wire.mjs", ...both],
-    clients: keeps(version, "application") && ["data/application-wire.mjs", ...both],
-    "linked devices": keeps(version, "devices") && ["data/devices-wire.mjs", ...both],
-    "mixed fleet": hasPostgres && keeps(version, "fleet") && ["data/fleet-mixed.mjs", ...commands],
+    clients: ["data/application-wire.mjs", ...both],
+    "linked devices": ["data/devices-wire.mjs", ...both],
+    ...(hasPostgres && { "mixed fleet": ["data/fleet-mixed.mjs", ...commands] }),
   };
-  return Object.entries(parts).flatMap(([name, args]) => (args ? [() => run(`${version} ${name}`, args)] : []));
+  return Object.entries(parts).map(
+    ([name, args]) =>
+      () =>
+        run(`${lastRelease} ${name}`, args),
+  );
 }
 
 const hasSqlite = process.getBuiltinModule?.("node:sqlite") !== undefined;
@@ -212,11 +129,8 @@ const browserFolders = versions.filter((name) => keeps(name, "browser")).map((na
 
 /** What `--only` chooses from. A part runs, or gives others that do. */
 const PARTS = {
-  beside: versions.map((version) => () => besideReleased(version)),
-  programs: [checkPrograms],
-  server: ["server", "operations", "deployment"].map((name) => () => run(name, [`surface/${name}.mjs`, bin, scratch])),
+  beside: [besideLastRelease],
   stored: versions.flatMap(storedBy),
-  pages: [() => compile("pages", FOR_PAGES, ["surface/page"])],
   browser: hasChromium ? [() => run("browser", ["data/browser-stored.mjs", scratch, ...browserFolders])] : [],
 };
 const unknown = (name) => async () => tell(`broke --only ${name}: there are ${Object.keys(PARTS).join(", ")}`);

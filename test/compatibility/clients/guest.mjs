@@ -1,7 +1,7 @@
 // A guest fills a table under a release, and signs up under a checkout. Prints the server's rows and the refusals, as JSON.
 //   node guest.mjs BUILT_CHECKOUT BUILT_RELEASE EMPTY_FOLDER
 import { setTimeout } from "node:timers/promises";
-import { entryOf } from "../tables/entry.mjs";
+import { entryOf } from "../lib/entry.mjs";
 
 const [checkout, release, folder] = process.argv.slice(2);
 

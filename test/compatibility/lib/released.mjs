@@ -14,6 +14,9 @@ const STEP_MS = 600_000;
 /** The commit of each released version. */
 export const releases = JSON.parse(readFileSync(new URL("../releases.json", import.meta.url), "utf8"));
 
+/** The release whose programs and peers the checkout supports. */
+export const lastRelease = Object.keys(releases).at(-1);
+
 /** The folder of a built checkout of a version. Throws if it cannot be built, so that the check fails instead of being skipped. */
 export async function buildReleased(version) {
   const commit = releases[version];

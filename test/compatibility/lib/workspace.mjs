@@ -37,8 +37,7 @@ const BESIDE = [
 /** The packages of a checkout, or those that a project has installed. */
 export function packagesOf(root) {
   const isCheckout = existsSync(join(root, "packages"));
-  const folders = isCheckout ? listOf(root, "packages") : listOf(root, "node_modules/@coppice");
-  if (!isCheckout) folders.push(join(root, "node_modules/coppice"));
+  const folders = isCheckout ? listOf(root, "packages") : [join(root, "node_modules/coppice")];
   const found = folders.filter((folder) => existsSync(join(folder, "package.json")));
   return found.map((folder) => ({ folder, manifest: JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) }));
 }
@@ -76,7 +75,7 @@ export function createWorkspace(folder, kit, links) {
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, "package.json"), '{ "type": "module" }\n');
   const isProgram = (path) => dirname(path) !== join(kit, "data") || path.endsWith(".mjs");
-  for (const part of ["lib", "surface", "data"])
+  for (const part of ["lib", "data"])
     cpSync(join(kit, part), join(folder, part), { recursive: true, filter: isProgram });
   for (const [name, target] of Object.entries(links)) {
     const path = join(folder, "node_modules", name);

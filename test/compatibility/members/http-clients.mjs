@@ -37,14 +37,11 @@ await map.set("last", true);
 await change(clients[1], "set", "seen", true);
 await until("the map at the second daemon", () => map.get("seen") === true, 90_000);
 const results = { lost: count - (await clients[1].read("count")).value, last: map.get("last") };
-// A client of 0.5.0 does not order a removal after a move, and lacks these calls.
-if (clients[0].list !== undefined) {
-  const { value, digest } = await clients[0].read("jobs");
-  results.keys = Object.keys(value).sort();
-  await clients[0].delete("jobs", { ifMatch: digest });
-  results.groups = [];
-  for await (const { id } of clients[0].list()) results.groups.push(id);
-}
+const { value, digest } = await clients[0].read("jobs");
+results.keys = Object.keys(value).sort();
+await clients[0].delete("jobs", { ifMatch: digest });
+results.groups = [];
+for await (const { id } of clients[0].list()) results.groups.push(id);
 console.log(JSON.stringify(results));
 map.close();
 await second.stop();

@@ -10,7 +10,7 @@ for (let turn = 0; turn < 5; turn++) {
   const { createNode, gCounter } = builds[turn % 2];
   const node = await createNode({ types: [gCounter], transport: network.transport(`m${(turn * 3) % 5}`) });
   if (former !== undefined) await node.connect(former.addresses()[0]);
-  if (former !== undefined && node.caughtUp !== undefined) copied.push(await node.caughtUp().then(() => events(node)));
+  if (former !== undefined) copied.push(await node.caughtUp().then(() => events(node)));
   for (let index = 0; index < 300; index++)
     await (await node.open(["counts", index], gCounter)).mutate((counter) => counter.increment());
   if (former !== undefined) reports.push(await former.leave());
