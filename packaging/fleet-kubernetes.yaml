@@ -52,7 +52,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: coppice }
       containers:
         - name: coppice
-          image: registry.example/coppice:0.6.0
+          image: registry.example/coppice:0.7.0
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

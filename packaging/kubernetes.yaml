@@ -83,7 +83,7 @@ spec:
       initContainers:
         # All nodes accept the same tokens. They are copied, since a node keeps its secrets in files that only it can read.
         - name: secrets
-          image: &image registry.example/coppice:0.6.0
+          image: &image registry.example/coppice:0.7.0
           command: [sh, -c, "install -d -m 0700 /data/node && install -m 0600 /secrets/* /data/node"]
           securityContext: &restricted
             allowPrivilegeEscalation: false

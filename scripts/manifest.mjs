@@ -21,13 +21,6 @@ export function publishedPackages() {
     .toSorted((a, b) => Number(a.manifest.name === MAIN) - Number(b.manifest.name === MAIN));
 }
 
-/** The path in `coppice` of an entry point of another package: `@coppice/crdt/yjs` is `coppice/crdt/yjs`. */
-export function doorOf(name, path) {
-  // `coppice` offers all of this one, so it needs no internal entry point, which could never be removed.
-  if (path === "./spaces") return path;
-  return `./${name.slice(SCOPE.length)}${path.slice(1)}`;
-}
-
 /** The root manifest as the packages want it. */
 export function rootManifest() {
   const packages = publishedPackages();
@@ -46,7 +39,7 @@ export function rootManifest() {
     bin,
     // Vite reads this field here, not in the package.json nearest to a module. Any file of the bundle may hold or import such a module.
     sideEffects: [`./${BUNDLE}/*.js`, ...modulesWithEffects().map((path) => `./${path}`)],
-    exports: { ...entryPoints(packages), "./package.json": "./package.json" },
+    exports: { ...entryPoints(packages.at(-1)), "./package.json": "./package.json" },
     dependencies: merged(packages, "dependencies"),
     peerDependencies: merged(packages, "peerDependencies"),
     peerDependenciesMeta: merged(packages, "peerDependenciesMeta"),
@@ -62,9 +55,8 @@ export function modulesWithEffects() {
 
 /** The entry points and commands: the built module of each, and the name of its file in the bundle. */
 export function bundledFiles() {
-  const packages = publishedPackages();
-  const { folder, manifest } = packages.at(-1);
-  const entries = Object.entries(entryPoints(packages)).map(([path, { default: file }]) => ({
+  const { folder, manifest } = publishedPackages().at(-1);
+  const entries = Object.entries(entryPoints({ folder, manifest })).map(([path, { default: file }]) => ({
     source: file.slice(2),
     name: entryName(path),
   }));
@@ -84,24 +76,19 @@ function commandName(name) {
   return `bin.${name}`;
 }
 
-function entryPoints(packages) {
-  const entries = packages.toReversed().flatMap(({ folder, manifest: { name, exports } }) =>
-    Object.entries(exports)
-      .filter(([path]) => path !== "./package.json")
-      .map(([path, { types, default: file }]) => [
-        name === MAIN ? path : doorOf(name, path),
-        { types: within(folder, types), default: within(folder, file) },
-      ])
+/** Only the entry points of `coppice` are public. The other packages are reached by relative imports. */
+function entryPoints({ folder, manifest }) {
+  const entries = Object.entries(manifest.exports)
+    .filter(([path]) => path !== "./package.json")
+    .map(([path, { types, default: built }]) => {
       // Bundlers for browsers get the single modules, of which they can drop more.
-      .map(([path, { types, default: file }]) => [
+      const file = within(folder, built);
+      return [
         path,
-        { types, browser: file, node: `./${BUNDLE}/${entryName(path)}.js`, default: file },
-      ]),
-  );
-  // What `coppice` itself offers under a name goes first.
-  return Object.fromEntries(
-    entries.filter(([path], index) => entries.findIndex(([other]) => other === path) === index),
-  );
+        { types: within(folder, types), browser: file, node: `./${BUNDLE}/${entryName(path)}.js`, default: file },
+      ];
+    });
+  return Object.fromEntries(entries);
 }
 
 /** Everything that the packages name in a field, but each other. Fails where two want different versions. */

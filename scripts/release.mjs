@@ -1,5 +1,5 @@
-// `npm run release -- VERSION [--dry-run]`: sets the version, closes the changelog's section, makes the tarballs, looks
-// into them, installs them in an empty project and runs a program and the command there. Then it commits and tags; what
+// `npm run release -- VERSION [--dry-run]`: sets the version, closes the changelog's section, makes the tarball, looks
+// into it, installs it in an empty project and runs a program and the command there. Then it commits and tags; what
 // leaves the machine is left to you. A dry run does all but the commit, and puts the files back.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -23,9 +23,9 @@ if (positionals.length !== 1 || !/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version))
 try {
   checkRepository();
   writeVersion();
-  const tarballs = await makeTarballs();
-  tryTarballs(tarballs);
-  finish(tarballs);
+  const tarball = await makeTarball();
+  tryTarball(tarball);
+  finish(tarball);
 } catch (error) {
   putBack();
   fail(error.message);
@@ -60,28 +60,26 @@ function change(path, edit) {
   writeFileSync(join(root, path), edit(text));
 }
 
-async function makeTarballs() {
+async function makeTarball() {
   rmSync(out, { recursive: true, force: true });
   mkdirSync(out);
   const staged = mkdtempSync(join(tmpdir(), "coppice-stage-"));
   try {
-    return (await stage(staged)).map((name) => {
-      const folder = join(staged, name);
-      const faults = faultsOf(folder, readdirSync(folder, { recursive: true, encoding: "utf8" }));
-      if (faults.length > 0) throw new Error(`${name}: ${faults.join("; ")}`);
-      return pack(folder, out);
-    });
+    const folder = await stage(staged);
+    const faults = faultsOf(folder, readdirSync(folder, { recursive: true, encoding: "utf8" }));
+    if (faults.length > 0) throw new Error(faults.join("; "));
+    return pack(folder, out);
   } finally {
     rmSync(staged, { recursive: true, force: true });
   }
 }
 
 /** As a user on the oldest Node.js that is promised would: no warning of npm's about versions is let pass. */
-function tryTarballs(tarballs) {
+function tryTarball(tarball) {
   const project = mkdtempSync(join(tmpdir(), "coppice-project-"));
   try {
     writeFileSync(join(project, "package.json"), '{ "type": "module", "private": true }');
-    npm(["install", "--engine-strict", "--no-audit", "--no-fund", ...tarballs], project);
+    npm(["install", "--engine-strict", "--no-audit", "--no-fund", tarball], project);
     npm(["exec", "--offline", "--", "coppice", "--version"], project);
     const readme = readFileSync(join(root, "README.md"), "utf8");
     const [, example = ""] = /^```ts\n(import .*?)^```$/ms.exec(readme) ?? [];
@@ -96,18 +94,16 @@ function tryTarballs(tarballs) {
   }
 }
 
-function finish(tarballs) {
-  console.log(`\n${tarballs.join("\n")}`);
+function finish(tarball) {
+  console.log(`\n${tarball}`);
   if (isDry) {
     putBack();
-    console.log(`\nA dry run: these are ${version} as it would be; nothing was committed.`);
+    console.log(`\nA dry run: this is ${version} as it would be; nothing was committed.`);
     return;
   }
   git("commit", "--quiet", "--message", `release: ${version}`, "--", ...changed.keys());
   git("tag", "--annotate", `v${version}`, "--message", `Coppice ${version}`);
-  console.log(
-    `\nCommitted and tagged. To publish it:\n\n  git push --follow-tags\n  npm publish FILE   (each of the above)`,
-  );
+  console.log(`\nCommitted and tagged. To publish it:\n\n  git push --follow-tags\n  npm publish ${tarball}`);
 }
 
 function putBack() {

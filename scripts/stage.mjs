@@ -1,9 +1,8 @@
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { writeBundle } from "./bundle.mjs";
 import { removeStaleFiles } from "./dist.mjs";
-import { doorOf, publishedPackages } from "./manifest.mjs";
 import { IMPORT, makeImportsRelative } from "./relative-imports.mjs";
 import { targetsOf, trimPackages } from "./trim.mjs";
 
@@ -17,10 +16,7 @@ export function pack(folder, into) {
   return join(into, filename);
 }
 
-/**
- * Lays out all packages below a folder as they are installed: `coppice`, which has everything, and `@coppice/…`, which
- * lead to it. The build stays as it is. Returns their names.
- */
+/** Lays out the package as it is installed, in the folder `coppice` below `into`, and returns that folder. The build stays as it is. */
 export async function stage(into) {
   const main = join(into, "coppice");
   mkdirSync(main, { recursive: true });
@@ -31,37 +27,7 @@ export async function stage(into) {
   makeImportsRelative(main);
   await trimPackages(main);
   await writeBundle(main);
-  const others = publishedPackages().filter(({ manifest: { name } }) => name !== "coppice");
-  for (const each of others) writeDoor(each, join(into, each.manifest.name));
-  return ["coppice", ...others.map(({ manifest: { name } }) => name)];
-}
-
-/** A package whose entry points are those of `coppice`: so all programs share one copy of every module. */
-function writeDoor({ folder, manifest }, into) {
-  const { name, version, description, keywords, license, author, type, engines } = manifest;
-  const paths = Object.keys(manifest.exports).filter((path) => path !== "./package.json");
-  mkdirSync(into, { recursive: true });
-  const entries = paths.map((path) => {
-    const file = path === "." ? "./index" : path.replaceAll("/", "-").replace(".-", "./");
-    const text = `export * from "coppice/${doorOf(name, path).slice(2)}";\n`;
-    for (const ending of [".js", ".d.ts"]) writeFileSync(join(into, `${file}${ending}`), text);
-    return [path, { types: `${file}.d.ts`, default: `${file}.js` }];
-  });
-  const door = {
-    name,
-    version,
-    description,
-    keywords,
-    license,
-    author,
-    type,
-    engines,
-    sideEffects: false,
-    exports: { ...Object.fromEntries(entries), "./package.json": "./package.json" },
-    peerDependencies: { coppice: `^${version}` },
-  };
-  writeFileSync(join(into, "package.json"), `${JSON.stringify(door, undefined, 2)}\n`);
-  for (const file of ["README.md", "LICENSE"]) cpSync(join(root, folder, file), join(into, file));
+  return main;
 }
 
 /** The manual and the files for operators, to which the README and error messages refer. */
@@ -94,8 +60,7 @@ function referencesOf(folder, path) {
 export function faultsOf(folder, files) {
   const manifest = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
   const has = new Set(files);
-  const manual = manifest.name === "coppice" ? filesForUsers() : [];
-  const needed = ["README.md", "LICENSE", ...manual];
+  const needed = ["README.md", "LICENSE", ...filesForUsers()];
   const ranges = Object.entries({ ...manifest.dependencies, ...manifest.peerDependencies });
   return [
     ...needed.filter((path) => !has.has(path)).map((path) => `lacks ${path}`),

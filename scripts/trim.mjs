@@ -57,8 +57,8 @@ function distManifest({ name, version, type, sideEffects, imports }) {
 function reachableDeclarations(root) {
   const declarationOf = (path) => path.replace(/(\.d)?\.[jt]s$/, ".d.ts");
   const found = new Set(
-    publishedPackages().flatMap(({ folder, manifest: { exports, imports = {} } }) =>
-      targetsOf([exports, imports])
+    publishedPackages().flatMap(({ folder, manifest: { name, exports, imports } }) =>
+      targetsOf([name === "coppice" ? exports : {}, imports])
         .filter((path) => path.startsWith("./dist/"))
         .map((path) => join(root, folder, declarationOf(path))),
     ),

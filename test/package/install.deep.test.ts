@@ -11,7 +11,6 @@ import { install } from "./installed-project.ts";
 const root = join(import.meta.dirname, "../..");
 const project = mkdtempSync(join(tmpdir(), "coppice-install-"));
 const modules = join(project, "node_modules");
-let packages: string[];
 
 async function node(...args: string[]): Promise<string> {
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: project, timeout: 60_000 });
@@ -25,7 +24,7 @@ function compile(file: string, ...options: string[]): Promise<string> {
 }
 
 beforeAll(async () => {
-  packages = await install(project, ["yjs", "@automerge/automerge"]);
+  await install(project, ["yjs", "@automerge/automerge"]);
   const readme = readFileSync(join(root, "README.md"), "utf8");
   const [, example = ""] = /^```ts\n(import \{ createNode, gCounter \} from "coppice";.*?)^```$/ms.exec(readme) ?? [];
   for (const name of ["example.js", "example.ts"]) writeFileSync(join(project, name), example);
@@ -33,12 +32,9 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(project, { recursive: true, force: true, maxRetries: 3 }));
 
-test("nothing is missing in the packages, and nothing too much", () => {
-  const faults = packages.map((name) => {
-    const folder = join(modules, name);
-    return [name, faultsOf(folder, readdirSync(folder, { recursive: true, encoding: "utf8" }))];
-  });
-  expect(faults).toEqual(packages.map((name) => [name, []]));
+test("nothing is missing in the package, and nothing too much", () => {
+  const folder = join(modules, "coppice");
+  expect(faultsOf(folder, readdirSync(folder, { recursive: true, encoding: "utf8" }))).toEqual([]);
 });
 
 test("the example of the README runs, and compiles in each way of resolving modules", async () => {
@@ -64,7 +60,7 @@ test("the package has no sources, and only the maps of the bundle", () => {
 });
 
 test("with source maps, a stack trace names the line of an installed module", async () => {
-  const program = `import { parseGroupId } from "coppice/storage/basics";
+  const program = `import { parseGroupId } from "coppice";
     try { parseGroupId(""); } catch (error) { console.log(error.stack); }`;
   const stack = await node("--enable-source-maps", "--input-type=module", "--eval", program);
   const [, file = "", line] = /at .*\((?:file:\/\/)?(.+):(\d+):\d+\)/.exec(stack) ?? [];

@@ -1,4 +1,4 @@
-// A project that has installed the tarballs. Their dependencies are linked from this checkout, so that no network is needed.
+// A project that has installed the tarball. Its dependencies are linked from this checkout, so that no network is needed.
 // `npm run release` installs them from the registry.
 import { mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -6,19 +6,18 @@ import { stage } from "../../scripts/stage.mjs";
 
 const root = join(import.meta.dirname, "../..");
 
-/** Returns the names of the installed tarballs. `others` are packages of `test/package.json` that the project also uses. */
-export async function install(project: string, others: readonly string[]): Promise<string[]> {
+/** `others` are packages of `test/package.json` that the project also uses. */
+export async function install(project: string, others: readonly string[]): Promise<void> {
   const modules = join(project, "node_modules");
   const link = (name: string, from: string): void => {
     mkdirSync(dirname(join(modules, name)), { recursive: true });
     symlinkSync(realpathSync(join(from, "node_modules", name)), join(modules, name), "dir");
   };
-  const packages = await stage(modules);
+  await stage(modules);
   const { dependencies } = JSON.parse(readFileSync(join(modules, "coppice/package.json"), "utf8")) as {
     dependencies: Record<string, string>;
   };
   for (const name of [...Object.keys(dependencies), "@types/node"]) link(name, root);
   for (const name of others) link(name, join(root, "test"));
   writeFileSync(join(project, "package.json"), '{ "type": "module" }');
-  return packages;
 }

@@ -82,7 +82,7 @@ const PAGES: { name: string; program: string; without: RegExp; isLending?: boole
 ];
 
 const project = mkdtempSync(join(tmpdir(), "coppice-sizes-"));
-beforeAll(async () => void (await install(project, ["yjs", "react"])));
+beforeAll(() => install(project, ["yjs", "react"]));
 afterAll(() => rmSync(project, { recursive: true, force: true, maxRetries: 3 }));
 
 async function expectRecorded(name: string, bytes: number, { annotate }: TestContext): Promise<void> {

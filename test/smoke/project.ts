@@ -55,8 +55,7 @@ export async function install(): Promise<void> {
   }
   mkdirSync(staged, { recursive: true });
   cpSync(join(import.meta.dirname, "project"), project, { recursive: true });
-  await stage(staged);
-  const tarball = pack(join(staged, "coppice"), project);
+  const tarball = pack(await stage(staged), project);
   rmSync(staged, { recursive: true });
   await run("npm", "install", "--prefer-offline", tarball);
 }
