@@ -1,10 +1,11 @@
+import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { dirname, relative, resolve, sep } from "node:path";
 import { type Plugin, defineConfig } from "vitest/config";
 import { isDeepFile, testFiles } from "./scripts/named-tests.mjs";
-import { isDue } from "./scripts/turns.mjs";
+import { isExplored, isInGate, isReal } from "./scripts/suites.mjs";
 
-/** Set by `npm test`, which has just built the packages: `quick`, `deep` or `full`. */
+/** Set by `npm test`, which has just built the packages. `scripts/test-run.mjs` lists the depths. */
 const depth = process.env["COPPICE_TEST_DEPTH"];
 const isQuick = depth === "quick";
 
@@ -76,50 +77,24 @@ const FLEET_SETUP = ["test/support/through-fleet.ts"];
 /** These load packages whose export condition `module` leads to files that only a bundler can read. */
 const UNBUNDLED = ["packages/storage/src/backends/s3/settings.test.ts"];
 
-/** Tests of real processes, browsers and databases. A deep run starts them last, so that they do not compete with the simulations. */
-const REAL = [
-  "test/{browser,checkers,compatibility,daemon,feeds,fleet,newest-libp2p,package,processes,smoke,soak,sweep}/*.test.ts",
-  "test/{docs,full-disk,runbook,spaces,users}/*.deep.test.ts",
-  "test/client-writes/fleet*.test.ts",
-  "examples/**/*.deep.test.ts",
-  "packages/**/postgres/*.deep.test.ts",
-];
-
-/** Files that take turns as a whole. */
-const IN_TURN = [
-  // Further backends, releases and runtimes.
-  "packages/storage/src/backends/s3/s3.test.ts",
-  "test/compatibility/clients.deep.test.ts",
-  "test/compatibility/tables.deep.test.ts",
-  "test/newest-libp2p/node.deep.test.ts",
-  "test/newest-libp2p/webrtc.deep.test.ts",
-  "test/package/newer-node.deep.test.ts",
-  "test/smoke/smoke.deep.test.ts",
-  // The slowest scenarios, to keep CI short. Never the checkers, the runbook or the data of releases, and never the main uses: the
-  // three-node tutorial, invites and the to-do application.
-  "packages/server/src/sealed/partitions.deep.test.ts",
-  "test/browser/dashboard.test.ts",
-  "test/browser/editors.deep.test.ts",
-  "test/browser/tutorial.deep.test.ts",
-  "test/daemon/cli.test.ts",
-  "test/daemon/daemon.test.ts",
-  "test/daemon/editors.deep.test.ts",
-  "test/docs/cli-page.deep.test.ts",
-  "test/feeds/restores.deep.test.ts",
-  "test/feeds/sql-mirror.deep.test.ts",
-  "test/package/packages.test.ts",
-  "test/processes/beyond-the-heap.deep.test.ts",
-  "test/spaces/lines.deep.test.ts",
-  "test/users/small-heap.deep.test.ts",
-];
-
 const ROOT = import.meta.dirname;
 const FILES: string[] = testFiles(ROOT).map((file: string) => relative(ROOT, file).replaceAll(sep, "/"));
 
-/** Files without a test for this run. Vitest would load them only to skip them. */
-const UNLOADED = isQuick
-  ? FILES.filter((file) => isDeepFile(resolve(ROOT, file)))
-  : IN_TURN.filter((file) => !isDue(file));
+/** Whether this run has the long tests of a file. */
+function runsLongTests(file: string): boolean {
+  if (depth === "explore") return isExplored(file, readFileSync(resolve(ROOT, file), "utf8"));
+  return depth === "deep" ? isInGate(file) : !isQuick;
+}
+
+const LONG = FILES.filter(runsLongTests);
+/** The files of which only the short tests run. Vitest would load a file without any only to skip it. */
+const SHORT = FILES.filter((file) => depth !== "explore" && !LONG.includes(file) && !isDeepFile(resolve(ROOT, file)));
+
+/** The files of the first stage. */
+const EARLY = isQuick ? SHORT : LONG.filter((file) => !isReal(file));
+const LATE = FILES.filter((file) => !EARLY.includes(file));
+
+const deepTag = (skip: boolean) => [{ name: "deep", description: "A long test.", skip }];
 
 function project(name: string, include: string[], isolate: boolean, setupFiles: string[] = []) {
   // The setup files replace source modules.
@@ -136,17 +111,15 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
       include,
       exclude: [
         "**/{node_modules,dist,.tsbuild}/**",
+        ...LATE,
         ...(isolate ? [] : [...ISOLATED, ...MOCKING, ...UNBUNDLED]),
-        ...UNLOADED,
-        ...(isQuick || include === REAL ? [] : REAL),
       ],
       isolate,
       server: { deps: { external: isBuilt ? [DIST] : [] } },
       unstubEnvs: true,
-      provide: { givenSeed: process.env["SEED"] },
       environment: "node",
       setupFiles: ["scripts/seed-properties.mjs", ...setupFiles],
-      tags: [{ name: "deep", description: "Left to `npm run test:deep` and CI.", skip: isQuick }],
+      tags: deepTag(isQuick),
       testTimeout: TEST_TIMEOUT_MS,
       hookTimeout: TEST_TIMEOUT_MS,
       expect: { poll: { timeout: POLL_TIMEOUT_MS } },
@@ -155,24 +128,25 @@ function project(name: string, include: string[], isolate: boolean, setupFiles: 
 }
 
 /** A project of the second stage. Each of its files keeps about one core busy, with the processes that it starts. */
-function realProject(name: string, include: string[], setupFiles: string[] = []) {
-  const plain = project(name, include, true, setupFiles);
+function lateProject(name: string, files: string[], setupFiles: string[] = []) {
+  const plain = project(name, files, true, setupFiles);
   const globalSetup = setupFiles === FLEET_SETUP ? ["test/support/fleet-database.ts"] : [];
   const stage = { sequence: { groupOrder: 1 }, maxWorkers: Math.max(2, availableParallelism()) };
-  return { ...plain, test: { ...plain.test, ...stage, globalSetup } };
+  return { ...plain, test: { ...plain.test, ...stage, exclude: [], tags: deepTag(files === SHORT), globalSetup } };
 }
 
-/** A project that repeats files in another setup. Each file is a variation. */
+/** A project that repeats files in another setup. */
 function repeatProject(name: string, patterns: RegExp[], setupFiles: string[]) {
-  const due = FILES.filter((file) => patterns.some((pattern) => pattern.test(file)) && isDue(`${name}: ${file}`));
-  return realProject(name, due, setupFiles);
+  const files = FILES.filter((file) => patterns.some((pattern) => pattern.test(file)));
+  return lateProject(name, files, setupFiles);
 }
 
-const DEEP_PROJECTS = [
-  realProject("real", REAL),
-  repeatProject("nginx", THROUGH_NGINX, NGINX_SETUP),
-  repeatProject("fleet", THROUGH_FLEET, FLEET_SETUP),
-];
+function lateProjects() {
+  if (isQuick) return [];
+  const real = lateProject("real", LONG.filter(isReal));
+  if (depth === "deep") return [real, lateProject("short", SHORT)];
+  return [real, repeatProject("nginx", THROUGH_NGINX, NGINX_SETUP), repeatProject("fleet", THROUGH_FLEET, FLEET_SETUP)];
+}
 
 export default defineConfig({
   test: {
@@ -184,7 +158,7 @@ export default defineConfig({
       project("isolated", ISOLATED, true),
       project("mocking", MOCKING, true),
       project("unbundled", UNBUNDLED, true),
-      ...(isQuick ? [] : DEEP_PROJECTS),
+      ...lateProjects(),
     ],
   },
 });

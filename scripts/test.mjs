@@ -10,23 +10,23 @@ import { idleNames } from "./named-tests.mjs";
 import { bundleCommand } from "./test-bundle.mjs";
 import { readRun, repeatCommand } from "./test-run.mjs";
 
-/** CI should take at most 45 minutes on two cores. A slower machine is no failure. */
-const WARNING_MINUTES = 50;
+/** The gate should take about 20 minutes on two cores. A slower machine is no failure. */
+const WARNING_MINUTES = 25;
 
 let run;
 try {
-  run = readRun(process.argv.slice(2), root);
+  run = readRun(process.argv.slice(2), root, process.env.SEED);
 } catch (error) {
   console.error(error.message);
   process.exit(2);
 }
-const { depth, turn, names, forVitest } = run;
+const { depth, seed, names, forVitest } = run;
 
 console.log("Checks");
 // The build has just checked the types, so this only repeats its result.
 const checks = await runChecks(names.length > 0 ? "types" : undefined);
 
-console.log(depth === "quick" ? "\nTests" : `\nTests of turn ${turn}`);
+console.log(`\nTests from seed ${seed}`);
 // A quick run starts too few processes to repay the bundling, and a build with errors may not bundle.
 const isBundled = depth !== "quick" && !checks.failed.includes("types");
 const command = isBundled ? await bundleCommand(root) : undefined;
@@ -38,14 +38,14 @@ try {
   const vitest = join(root, "node_modules", "vitest", "vitest.mjs");
   const { status } = spawnSync(process.execPath, [vitest, ...args], {
     cwd: root,
-    env: { ...process.env, COPPICE_TEST_DEPTH: depth, COPPICE_TEST_TURN: String(turn), TEST_BUNDLED_COMMAND: command },
+    env: { ...process.env, COPPICE_TEST_DEPTH: depth, SEED: String(seed), TEST_BUNDLED_COMMAND: command },
     stdio: ["ignore", "inherit", "inherit"],
   });
   results = existsSync(report) ? JSON.parse(readFileSync(report, "utf8")) : undefined;
   const minutes = process.uptime() / 60;
   if (depth === "deep" && minutes > WARNING_MINUTES)
     console.log(
-      `\nWarning: this run took ${minutes.toFixed(0)} minutes. Shorten its slowest files, or let them take turns.`,
+      `\nWarning: this run took ${minutes.toFixed(0)} minutes. Shorten its slowest files, or leave them to npm run explore.`,
     );
   if (results !== undefined && names.length === 0)
     console.log(`\nSlowest files\n${slowestFiles(results, root).join("\n")}`);
@@ -59,12 +59,12 @@ const passed = checks.passed.length + tests.passed;
 const failed = checks.failed.length + tests.failures.length;
 console.log();
 if (names.length > 0) console.log("Lint, format and package checks were skipped: npm run check has them.");
-if (depth === "deep") console.log("Variations that are not due were left out: npm run test:full has them, too.");
-if (depth === "quick") console.log("Long tests were skipped: npm run test:deep has them, too.");
+if (depth === "deep") console.log("Further long tests and other seeds were left out: npm run explore has them.");
+if (depth === "quick") console.log("Long tests were skipped: .ci/run and npm run explore have them.");
 for (const name of checks.failed) console.log(`failed check: ${name}`);
 for (const name of tests.failures) console.log(`failed: ${name}`);
 const failedFiles = (results?.testResults ?? []).filter(({ status }) => status === "failed");
 for (const file of new Set(failedFiles.map(({ name }) => relative(root, name))))
-  console.log(`repeat with: ${repeatCommand(run, file, process.env.SEED)}`);
+  console.log(`repeat with: ${repeatCommand(run, file)}`);
 console.log(`${passed} passed, ${failed} failed${tests.skipped > 0 ? `, ${tests.skipped} skipped` : ""}`);
 process.exitCode = failed === 0 ? 0 : 1;

@@ -1,6 +1,6 @@
 // Runs the same scenarios in Chromium, Firefox and WebKit.
 import { describe } from "vitest";
-import { isDue } from "../../scripts/turns.mjs";
+import { HAS_VARIATIONS } from "../support/depth.ts";
 import { findChromium, startChromium } from "./chromium.ts";
 import type { Device } from "./device.ts";
 import { findFirefox, startFirefox } from "./firefox.ts";
@@ -17,10 +17,10 @@ const ENGINES = [
   { name: "WebKit", executable: findWebKit(), start: startWebKit, packages: "webkit2gtk-driver xvfb xauth" },
 ] as const;
 
-/** Declares a suite for each engine, and skips the engines that are not installed. Firefox and WebKit take turns. */
+/** Declares a suite for each engine, and skips the engines that are not installed. The gate has only Chromium. */
 export function describeInEngines(title: string, suite: (engine: Engine) => void): void {
   for (const { name, executable, start, packages } of ENGINES) {
-    if (name !== "Chromium" && !isDue(`${title} in ${name}`)) continue;
+    if (name !== "Chromium" && !HAS_VARIATIONS) continue;
     const remark = executable === undefined ? ` (skipped; on Debian: apt-get install ${packages})` : "";
     describe.skipIf(executable === undefined)(`${title} in ${name}${remark}`, { timeout: 400_000 }, () => {
       suite({ name, start: () => start(executable ?? "") });

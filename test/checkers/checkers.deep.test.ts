@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { chmodSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFailed, onTestFinished, test } from "vitest";
-import { firstSeed, isDue } from "../../scripts/turns.mjs";
+import { firstSeed } from "../../scripts/seeds.mjs";
 import { PGBOUNCER, hasPostgres } from "../support/postgres-server.ts";
 import { temporaryDirectory } from "../support/temporary.ts";
 import { FAULTS as FLEET_FAULTS } from "./fleet/faults.ts";
@@ -43,7 +43,7 @@ async function expectToHold(name: string, flags: string, faults: readonly string
 
 /** The seed is fixed, because the subject is the oracle. */
 function testPlant(name: string, plant: string, kind: string, flags: string): void {
-  test.runIf(isDue(`checker ${name}: ${plant}`))(`notices the planted error ${plant}`, async () => {
+  test(`notices the planted error ${plant}`, async () => {
     const { status, output } = await run(`${name} ${flags} --plant ${plant}`, 1);
     expect(output).toMatch(new RegExp(`^violations: .*\\b${kind} \\d`, "m"));
     expect(status).toBe(1);
@@ -105,7 +105,7 @@ describe.runIf(hasPostgres)("the fleet's checker", LIMIT, () => {
 
   test("holds under each default fault", () => expectToHold("fleet", "--servers 2 --round-seconds 0", FLEET_FAULTS));
 
-  test.runIf(existsSync(PGBOUNCER) && isDue("checker fleet: pgbouncer"))("holds behind PgBouncer", () => {
+  test.runIf(existsSync(PGBOUNCER))("holds behind PgBouncer", () => {
     const faults = ["kill", "freeze", "cut-database", "silence", "terminate"];
     return expectToHold("fleet", `--servers 2 --round-seconds 0 --pgbouncer --faults ${faults.join(",")}`, faults);
   });

@@ -9,7 +9,7 @@ import { createMemoryNetwork, createNode } from "coppice";
 import { checkRows, openTable, transact } from "coppice/collections";
 import { postgresFleet } from "coppice/postgres";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { seeds } from "../../scripts/turns.mjs";
+import { seeds } from "../../scripts/seeds.mjs";
 import { type PostgresServer, hasPostgres, postgresUrl, startPostgres } from "../support/postgres-server.ts";
 import { ITEMS, type Items } from "./table.ts";
 

@@ -10,7 +10,7 @@ interface Options {
   case: string;
   without: string;
   slice: boolean;
-  lap: number;
+  shift: number;
   verbose: boolean;
 }
 
@@ -20,12 +20,12 @@ const OPTIONS: OptionTable<Options> = {
   case: ["", "one case: its writes and the positions of the refused ones, as in put,add,undo/02 or add/"],
   without: ["", "skips the cases with one of these writes, as in move,undo"],
   slice: [false, "gives each case of three or more writes only one of the faults, in rotation"],
-  lap: [0, "with --slice, moves each case on by so many faults"],
+  shift: [0, "with --slice, moves each case on by so many faults"],
   verbose: [false, "prints the writes, messages and notices of each run"],
 };
 
-function sliceOf(cases: readonly Case[], fault: Fault, lap: number): Case[] {
-  return cases.filter(({ writes }, index) => writes.length <= 2 || FAULTS[(index + lap) % FAULTS.length] === fault);
+function sliceOf(cases: readonly Case[], fault: Fault, shift: number): Case[] {
+  return cases.filter(({ writes }, index) => writes.length <= 2 || FAULTS[(index + shift) % FAULTS.length] === fault);
 }
 
 /** Returns the number of failures. */
@@ -41,7 +41,7 @@ async function main(options: Options): Promise<number> {
   let failures = 0;
   let runs = 0;
   for (const fault of faults) {
-    const chosen = options.slice ? sliceOf(cases, fault, options.lap) : cases;
+    const chosen = options.slice ? sliceOf(cases, fault, options.shift) : cases;
     runs += chosen.length;
     const kinds = new Map<string, number>();
     const before = process.cpuUsage();

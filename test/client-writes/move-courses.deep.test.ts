@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { seeds } from "../../scripts/turns.mjs";
+import { seeds } from "../../scripts/seeds.mjs";
 import { browserGlobals, replaceGlobals } from "./browser.ts";
 import { runMoves } from "./move-course.ts";
 import { onSite } from "./site.ts";

@@ -3,7 +3,7 @@
 import { createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
-import { seeds } from "../../scripts/turns.mjs";
+import { seeds } from "../../scripts/seeds.mjs";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { Random } from "../simulation/random.ts";
 import { browserGlobals, replaceGlobals } from "./browser.ts";

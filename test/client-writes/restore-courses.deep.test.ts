@@ -1,6 +1,6 @@
 // A row that was deleted before a restore stays deleted when its other author returns, whatever the rebases have omitted.
 import { expect, it } from "vitest";
-import { seeds } from "../../scripts/turns.mjs";
+import { seeds } from "../../scripts/seeds.mjs";
 import { drawSteps, runCourse } from "./restore-course.ts";
 import { onSite } from "./site.ts";
 

@@ -3,7 +3,7 @@ import { saveState } from "coppice";
 import { transact } from "coppice/collections";
 import type { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
-import { seeds } from "../../scripts/turns.mjs";
+import { seeds } from "../../scripts/seeds.mjs";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { browserGlobals, replaceGlobals } from "./browser.ts";
 import { type Device, SERVER, type Site, onSite, rowsOf } from "./site.ts";

@@ -4,7 +4,6 @@ import { cp, mkdir, readFile, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { WebSocket } from "ws";
-import { isDue } from "../../scripts/turns.mjs";
 import { ask } from "./ask.test-support.ts";
 import { Daemon, temporaryDirectory, until } from "./daemon.test-support.ts";
 
@@ -68,7 +67,7 @@ test("invited members share a token, and its revocation outlasts an old disk", {
   await until(async () => (await get(ann, spare)).status === 401);
 });
 
-test.runIf(isDue("cluster tokens through a hub"))(
+test(
   "tokens pass through a member without HTTP, and only stored changes are confirmed",
   { timeout: 300_000 },
   async () => {

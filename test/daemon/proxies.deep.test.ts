@@ -7,7 +7,6 @@ import { startGateway, webSocketClients } from "coppice/http";
 import { createHttpClient } from "coppice/http-client";
 import { webSocketTransport } from "coppice/websocket";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { isDue } from "../../scripts/turns.mjs";
 import { WebSocket } from "ws";
 import { WebsocketProvider } from "y-websocket";
 import * as Y from "yjs";
@@ -68,7 +67,6 @@ function post(url: string, token: string, body: object, headers: Record<string, 
 }
 
 for (const name of ["nginx", "caddy"] as const) {
-  if (name === "caddy" && !isDue("daemons behind Caddy")) continue;
   describe.skipIf(!isInstalled(name))(name, () => {
     test("ids, ETags and editors' rooms arrive intact", async () => {
       const { url, direct, token } = await daemonBehind(name);

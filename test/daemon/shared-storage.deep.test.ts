@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { openMap } from "coppice/collections";
 import { openStorage } from "coppice/registry";
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { isDue } from "../../scripts/turns.mjs";
 import { Daemon, coppice, temporaryDirectory } from "./daemon.test-support.ts";
 import { LoopbackProxy } from "../support/loopback-proxy.ts";
 
@@ -45,7 +44,6 @@ for (const [name, server, newUri] of [
   ["postgres", postgres, newSchema],
   ["s3", bucket, newPrefix],
 ] as const) {
-  if (name === "s3" && !isDue("daemons on S3")) continue;
   describe.skipIf(server === "")(name, { timeout: 240_000 }, () => {
     test("holds a node and a domain of its own, for every command, also without the data directory", async () => {
       const [data, home, domain, restored] = [await temporaryDirectory(), newUri(), newUri(), newUri()];

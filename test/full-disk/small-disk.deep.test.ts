@@ -16,7 +16,7 @@ import { lmdbStorage } from "coppice/lmdb";
 import { sqliteStorage } from "coppice/sqlite";
 import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
-import { seeds } from "../../scripts/turns.mjs";
+import { seeds } from "../../scripts/seeds.mjs";
 import { SmallDisk } from "../checkers/members/small-disk.ts";
 import { temporaryDirectory } from "../daemon/daemon.test-support.ts";
 

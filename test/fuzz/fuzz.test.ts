@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import { firstSeed } from "../../scripts/turns.mjs";
+import { firstSeed } from "../../scripts/seeds.mjs";
 import { Random } from "../simulation/random.ts";
 import { IS_QUICK } from "../support/depth.ts";
 import { Mutator } from "./mutate.ts";

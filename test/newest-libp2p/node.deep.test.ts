@@ -14,7 +14,7 @@ const isMissing = NEWEST === "" || node === "";
 
 test.skipIf(isMissing)("the tests of a lent node pass", { timeout: 400_000 }, async () => {
   const args = [join(ROOT, "node_modules/vitest/vitest.mjs"), "run", "--maxWorkers=1", "--no-color", "libp2p/lent/"];
-  const env = { ...process.env, LENT_LIBP2P_FROM: NEWEST, COPPICE_TEST_DEPTH: "deep" };
+  const env = { ...process.env, LENT_LIBP2P_FROM: NEWEST, COPPICE_TEST_DEPTH: "full" };
   const { stdout } = await run(node, args, { cwd: ROOT, env });
   expect(Number(/Tests\s+(\d+) passed/.exec(stdout)?.[1])).toBeGreaterThan(30);
 });

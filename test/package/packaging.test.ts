@@ -102,7 +102,7 @@ function promtool(...args: string[]) {
 }
 
 // Debian has it in the package prometheus.
-describe.skipIf(promtool("--version").status !== 0)("promtool", () => {
+describe.skipIf(promtool("--version").status !== 0)("promtool", { tags: "deep" }, () => {
   const passed = { status: 0, stderr: "" };
 
   test("finds that the alerts fire when they should", { tags: "deep" }, () => {

@@ -43,10 +43,8 @@ function plantingOption(data: Planting): string {
 }
 
 async function runTest({ file, name }: NamedTest, planting: Planting): Promise<TestResult> {
-  // A test must draw the same inputs in every turn. At this depth it imports the built packages, and skips no variation.
-  delete process.env["COPPICE_TEST_TURN"];
-  delete process.env["SEED"];
-  Object.assign(process.env, { COPPICE_TEST_DEPTH: "full", NODE_OPTIONS: plantingOption(planting) });
+  // A test must draw the same inputs in every run. At this depth it imports the built packages, and skips no variation.
+  Object.assign(process.env, { SEED: "1", COPPICE_TEST_DEPTH: "full", NODE_OPTIONS: plantingOption(planting) });
   const testNamePattern = new RegExp(`^${name.replaceAll(/\W/g, "\\$&")}$`);
   const vitest = await startVitest("test", [file], { root: ROOT, watch: false, reporters: [{}], testNamePattern });
   const modules = vitest.state.getTestModules().filter(({ project }) => !REPEATS.has(project.name));

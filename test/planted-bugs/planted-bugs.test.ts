@@ -2,7 +2,6 @@ import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import { isDue } from "../../scripts/turns.mjs";
 import { PLANTED_BUGS } from "./bugs.ts";
 import { plant } from "./loader.ts";
 
@@ -35,7 +34,7 @@ describe.each(PLANTED_BUGS.map((bug) => [bug.name, bug] as const))("planted bug:
     expect(plant(text, bug)).not.toBe(text);
   });
 
-  test.runIf(isDue(`planted bug: ${name}`))("is noticed", { tags: "deep", timeout: TIMEOUT_MS }, async () => {
+  test("is noticed", { tags: "deep", timeout: TIMEOUT_MS }, async () => {
     const report = await reportOf(name);
     expect(report, `repeat with: npm run planted-bugs -- --only "${name}"\n`).toContain(
       "\n1 of 1 planted bugs noticed",

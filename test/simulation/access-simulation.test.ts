@@ -1,7 +1,7 @@
 import { fork } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { assert, describe, expect, test } from "vitest";
-import { firstSeed, seeds } from "../../scripts/turns.mjs";
+import { firstSeed, seeds } from "../../scripts/seeds.mjs";
 import type { PlantedBug } from "../planted-bugs/bugs.ts";
 import type { Catch, Task } from "../planted-bugs/planted.ts";
 import { REGRESSION_BUGS, SIMULATION_BUGS } from "../planted-bugs/regression-bugs.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { firstSeed, isDue } from "../../scripts/turns.mjs";
+import { firstSeed } from "../../scripts/seeds.mjs";
 import { type CollectionOutcome, CollectionWorld, type Omissions } from "./access/collection-world.ts";
 
 function* outcomes(
@@ -23,9 +23,8 @@ test("automatic collection changes no value, on members and on clients of both v
 test("automatic collection changes no value in many runs", { tags: "deep" }, () => expectRight(firstSeed(), 50));
 
 const OMISSIONS = [{ marksReleased: true }, { forgetsMembers: true }, { sharesLineage: true }];
-const DUE = OMISSIONS.filter((omissions) => isDue(`collection: ${JSON.stringify(omissions)}`));
 
-test.for(DUE)("the oracle notices %j", { tags: "deep" }, (omissions) => {
+test.for(OMISSIONS)("the oracle notices %j", { tags: "deep" }, (omissions) => {
   let oracle: string | undefined;
   for (const { violation } of outcomes(1, 150, omissions)) if ((oracle = violation?.oracle) !== undefined) break;
   expect(oracle).toBe("collection");

@@ -1,6 +1,6 @@
 import { gCounter } from "@coppice/crdt";
 import { describe, expect, test } from "vitest";
-import { isDue } from "../../scripts/turns.mjs";
+import { HAS_VARIATIONS } from "../support/depth.ts";
 import { Crowd, type Member } from "./crowd.ts";
 
 /** Gossip takes a few hops of at most 5 ms; a repair waits for a heartbeat or a comparison. */
@@ -147,7 +147,7 @@ test("a member requests the names of a peer's links again when their change was 
 
 test(
   "100 members take at most 300 frames for a write, and each sends under 1 kB/s when idle",
-  { skip: !isDue("a crowd of 100") },
+  { skip: !HAS_VARIATIONS },
   async () => {
     const crowd = new Crowd(1);
     await crowd.grow(100);

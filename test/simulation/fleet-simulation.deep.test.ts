@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { firstSeed } from "../../scripts/turns.mjs";
+import { firstSeed } from "../../scripts/seeds.mjs";
 
 function simulate(...args: string[]): string {
   const main = fileURLToPath(new URL("../dist/simulation/main.js", import.meta.url));

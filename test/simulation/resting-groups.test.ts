@@ -2,7 +2,7 @@
 // The ordinary runs are too short and too busy for that.
 import { Core } from "@coppice/replication/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { firstSeed } from "../../scripts/turns.mjs";
+import { firstSeed } from "../../scripts/seeds.mjs";
 import { type FaultKind, type Plan, drawPlan } from "./plan.ts";
 import { World } from "./world.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { seeds } from "../../scripts/turns.mjs";
+import { seeds } from "../../scripts/seeds.mjs";
 import { SealedWorld } from "./sealed/world.ts";
 
 test("a seed names a whole sealed world", { tags: "deep" }, () => {

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import { firstSeed } from "../../scripts/turns.mjs";
+import { firstSeed } from "../../scripts/seeds.mjs";
 import { IS_QUICK } from "../support/depth.ts";
 import { ACTIONS, exhaust } from "./exhaustive.ts";
 import { FAULT_KINDS, PROFILES, drawPlan } from "./plan.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { firstSeed } from "../../scripts/turns.mjs";
+import { firstSeed } from "../../scripts/seeds.mjs";
 import { simulate } from "./simulate.test-support.ts";
 
 test("a seed names a whole world of spaces", () => {

@@ -1,14 +1,13 @@
-// A slice of `npm run sweep`. The turn chooses its calls.
+// A slice of `npm run sweep`. The seed chooses its calls.
 import { execFile, spawnSync } from "node:child_process";
 import { isBuiltin } from "node:module";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
-import { firstSeed, isDue } from "../../scripts/turns.mjs";
+import { firstSeed } from "../../scripts/seeds.mjs";
 
 const MAIN = fileURLToPath(new URL("../dist/sweep/main.js", import.meta.url));
 const hasCompiler = process.platform === "linux" && spawnSync("cc", ["--version"]).status === 0;
 const hasSqlite = isBuiltin("node:sqlite") || Boolean(process.env["COPPICE_NEWER_NODE"]);
-const shift = firstSeed() + 7 * Number(process.env["COPPICE_TEST_TURN"] ?? 0);
 
 const slices = ["level", "lmdb", "sqlite", "sqlite-1"].flatMap((engine) =>
   ["EIO", "ENOSPC", "EMFILE", "KILL"].map((error) => ({ engine, error })),
@@ -18,8 +17,7 @@ test.for(slices)("$engine survives $error at some of its calls", async ({ engine
   skip(!hasCompiler, "it needs cc on Linux");
   skip(engine.startsWith("sqlite") && !hasSqlite, "it needs node:sqlite");
   const isMain = engine === "level" && error === "EIO";
-  skip(!isMain && !isDue(`sweep: ${engine} ${error}`), "it is not due");
-  const flags = `--engine ${engine} --error ${error} --sample ${isMain ? 12 : 4} --from ${shift} --patience 30`;
+  const flags = `--engine ${engine} --error ${error} --sample ${isMain ? 12 : 4} --from ${firstSeed()} --patience 30`;
   const output = await new Promise<string>((resolve) => {
     const child = execFile(process.execPath, [MAIN, ...flags.split(" ")], (_, out, err) => resolve(out + err));
     onTestFinished(() => void child.kill());

@@ -1,7 +1,7 @@
 import { Random } from "@coppice/crdt/testing";
 import { deflateRawSync } from "node:zlib";
 import { expect, test } from "vitest";
-import { seeds } from "../../../scripts/turns.mjs";
+import { seeds } from "../../../scripts/seeds.mjs";
 import { looksRandom } from "./looks-random.ts";
 
 const lengthOf = (random: Random): number => Math.round(1024 * 2 ** (8 * random.float()));

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { createNode } from "@coppice/replication";
 import { expect, it } from "vitest";
 import { z } from "zod";
-import { seeds } from "../../../../scripts/turns.mjs";
+import { seeds } from "../../../../scripts/seeds.mjs";
 import { defineTable, importRows, openTable } from "../index.ts";
 import { type Row, randomImport } from "./random-imports.test-support.ts";
 

@@ -1,6 +1,6 @@
 // @module-tag deep
 import { describe, expect, it } from "vitest";
-import { seeds } from "../../../../scripts/turns.mjs";
+import { seeds } from "../../../../scripts/seeds.mjs";
 import * as crdt from "../index.ts";
 import { type AnyCrdtType, type CrdtType, UndoHistory, type UndoOptions } from "../index.ts";
 import { Random, type SuiteOperation, TestReplica, assertConvergent, syncAll } from "../testing/index.ts";

@@ -3,7 +3,7 @@
 import { Random } from "@coppice/crdt/testing";
 import { createMemoryNetwork } from "@coppice/replication";
 import { expect, test } from "vitest";
-import { seeds } from "../../../../scripts/turns.mjs";
+import { seeds } from "../../../../scripts/seeds.mjs";
 import { TOKEN, serve } from "../http/gateway.test-support.ts";
 import { type HttpClient, type HttpClientError, type OperationsRequest, createHttpClient } from "./index.ts";
 

@@ -8,7 +8,6 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { pathToFileURL } from "node:url";
 import { expect, it, vi } from "vitest";
-import { isDue } from "../../../../scripts/turns.mjs";
 import { checkStorage } from "../maintenance/check.ts";
 import { openStorage } from "../backends/registry/index.ts";
 
@@ -104,7 +103,7 @@ function address(scheme: string, directory: string): string {
 }
 
 for (const scheme of schemes) {
-  it.runIf(existsSync(DIST) && (scheme === "level" || isDue(`a killed writer: ${scheme}`)))(
+  it.runIf(existsSync(DIST))(
     `${scheme}: a writer that is killed ${ROUNDS} times loses nothing that was acknowledged`,
     { tags: "deep", timeout: ROUNDS * 10_000 + 120_000 },
     async () => {

@@ -19,7 +19,7 @@ import { Random } from "@coppice/crdt/testing";
 import { applyYjsUpdate, encodeYjsState, yjsDoc } from "@coppice/crdt/yjs";
 import type { RunEvent } from "../../core/events/run-parts.ts";
 import { describe, expect, test } from "vitest";
-import { seeds } from "../../../../../scripts/turns.mjs";
+import { seeds } from "../../../../../scripts/seeds.mjs";
 import { ServerClock } from "../protocol/server-clock.ts";
 import type { Outbox } from "../protocol/writes/outbox.ts";
 import { Copies, HOUR, HOUR_BACK, START, deliver, edit, everything, join, rebase } from "./rebase.test-support.ts";

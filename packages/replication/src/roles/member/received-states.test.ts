@@ -2,7 +2,7 @@ import { Random } from "@coppice/crdt/testing";
 import { createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { expect, test } from "vitest";
-import { seeds } from "../../../../../scripts/turns.mjs";
+import { seeds } from "../../../../../scripts/seeds.mjs";
 import { edit, everything } from "../../clients/rebase/rebase.test-support.ts";
 import { Grove } from "../../node/nodes.test-support.ts";
 

@@ -3,7 +3,7 @@ import { Random } from "@coppice/crdt/testing";
 import { createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { expect, test } from "vitest";
-import { seeds } from "../../../../../scripts/turns.mjs";
+import { seeds } from "../../../../../scripts/seeds.mjs";
 import { Grove, notes } from "../../node/nodes.test-support.ts";
 import { roleOf } from "../../node/base-node.ts";
 import type { Node } from "./node.ts";

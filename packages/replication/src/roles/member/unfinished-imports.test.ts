@@ -13,7 +13,7 @@ import {
 import { checkFleet, fleetGroups, memoryFleet } from "@coppice/storage/fleet";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { expect, it } from "vitest";
-import { seeds } from "../../../../../scripts/turns.mjs";
+import { seeds } from "../../../../../scripts/seeds.mjs";
 import { concatBytes } from "../../basics/bytes.ts";
 import { type Node, createNode, digestOf } from "../../index.ts";
 import { renewal } from "../../node/replica/restore.test-support.ts";

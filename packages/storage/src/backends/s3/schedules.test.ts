@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, it } from "vitest";
-import { seeds } from "../../../../../scripts/turns.mjs";
+import { seeds } from "../../../../../scripts/seeds.mjs";
 import { runSchedule } from "./schedules.test-support.ts";
 import { SharedLog } from "./shared-log.ts";
 

@@ -2,7 +2,6 @@
 import { createHash, randomUUID } from "node:crypto";
 import { Client } from "pg";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { isDue } from "../../../../../scripts/turns.mjs";
 import type { StorageBackend } from "../../backend.ts";
 import { postgresStorage } from "../../backends/postgres/index.ts";
 import { s3Storage } from "../../backends/s3/index.ts";
@@ -67,10 +66,8 @@ function failCommit(backend: StorageBackend, isWritten: boolean): void {
 describe.each([
   { name: "PostgreSQL", address: process.env["COPPICE_POSTGRES"] ?? "", create: postgres },
   { name: "S3", address: process.env["COPPICE_S3"] ?? "", create: s3 },
-])("a large group in $name", ({ name, address, create }) => {
-  const isRun = address !== "" && (name === "PostgreSQL" || isDue(`a large group in ${name}`));
-
-  it.runIf(isRun)("stays whole through failed commits and a restore, and leaves no parts", async () => {
+])("a large group in $name", ({ address, create }) => {
+  it.runIf(address !== "")("stays whole through failed commits and a restore, and leaves no parts", async () => {
     const opened = await openStore(create(address));
     await using store = opened.store;
     for (const seq of [1, 2]) await store.commit(next(seq));

@@ -1,0 +1,3 @@
+export function isReal(file: string): boolean;
+export function isInGate(file: string): boolean;
+export function isExplored(file: string, source: string): boolean;
