@@ -130,7 +130,7 @@ test("an event that waits for one before it follows the state that brings that o
   await story.write("n0", { settleMs: 20 });
   // Its writer is gone before it hears what is missing.
   story.kill("n0");
-  expect(story.group("n1")?.server?.pending.events).toBe(1);
+  expect(story.group("n1")?.engine?.pending.events).toBe(1);
   expect(story.group("n1")?.vector.total()).toBe(0);
   // The tail of the other one is cut off: it can only send its state.
   story.join("n1", "n2");

@@ -22,7 +22,7 @@ test("automatic collection changes no value, on members and on clients of both v
 
 test("automatic collection changes no value in many runs", { tags: "deep" }, () => expectRight(firstSeed(), 50));
 
-const OMISSIONS = [{ marksReleased: true }, { forgetsMembers: true }, { sharesLineage: true }];
+const OMISSIONS = [{ forgetsMembers: true }, { sharesLineage: true }];
 
 test.for(OMISSIONS)("the oracle notices %j", { tags: "deep" }, (omissions) => {
   let oracle: string | undefined;

@@ -5,14 +5,13 @@ import { Crowd, type Member } from "./crowd.ts";
 
 /** Gossip takes a few hops of at most 5 ms; a repair waits for a heartbeat or a comparison. */
 const GOSSIP_MS = 100;
-const RELEASED = { features: [] };
 
 /** A ring in which each other pair is linked with the given probability. The counter is 1 everywhere. */
-async function mesh(seed: number, count: number, density: number, releasedShare = 0): Promise<Crowd> {
+async function mesh(seed: number, count: number, density: number): Promise<Crowd> {
   const crowd = new Crowd(seed, { peerExchange: false });
   const { members, random } = crowd;
   for (let index = 0; index < count; index++) {
-    const member = await crowd.add(random.chance(releasedShare) ? RELEASED : {});
+    const member = await crowd.add({});
     for (const [place, other] of members.slice(0, -1).entries()) {
       const isInRing = place === index - 1 || (place === 0 && index === count - 1);
       if (random.chance(density) || isInRing) crowd.link(member, other);
@@ -70,16 +69,12 @@ describe("a mesh that is not full", () => {
     );
   });
 
-  test.each([0, 0.1, 0.5])(
-    "delivers by gossip alone where %d of the members are released ones",
-    { tags: "deep" },
-    async (share) => {
-      for (let seed = 1; seed <= 3; seed++) {
-        const crowd = await mesh(seed, 24, 0.15 + 0.25 * seed, share);
-        writeAt(crowd, crowd.members, 1);
-      }
-    },
-  );
+  test("delivers by gossip alone in meshes of any density", { tags: "deep" }, async () => {
+    for (let seed = 1; seed <= 3; seed++) {
+      const crowd = await mesh(seed, 24, 0.15 + 0.25 * seed);
+      writeAt(crowd, crowd.members, 1);
+    }
+  });
 
   test(
     "delivers by gossip alone right after the best linked member has failed silently",

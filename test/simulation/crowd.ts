@@ -194,13 +194,13 @@ export class Crowd {
   }
 
   increment({ group }: Member): void {
-    if (group.server === undefined) throw new Error("the counter is not loaded");
-    group.server.mutate(gCounter, (counter: GCounterMutator) => counter.increment(1));
+    if (group.engine === undefined) throw new Error("the counter is not loaded");
+    group.engine.mutate(gCounter, (counter: GCounterMutator) => counter.increment(1));
   }
 
   /** Whether the counter has this value at every member. */
   allHave(value: number): boolean {
-    return this.members.every(({ group }) => group.server?.value(gCounter) === value);
+    return this.members.every(({ group }) => group.engine?.value(gCounter) === value);
   }
 
   /** Runs an action and then 100 ms, and returns how many frames carried events, presence or broadcasts. */

@@ -101,7 +101,7 @@ export class Scenario {
   async open(name: string, { recreate = false, at = 0 }: Step & { recreate?: boolean } = {}): Promise<void> {
     const { id, subject } = this.#worldGroup(at);
     this.process(name).openGroup(id, subject.type, recreate);
-    const isOpen = await this.world.until(() => this.group(name, at)?.server !== undefined, 5000);
+    const isOpen = await this.world.until(() => this.group(name, at)?.engine !== undefined, 5000);
     this.#check();
     if (!isOpen) throw new Error(`${name} does not open its group`);
   }
@@ -221,7 +221,7 @@ export class Scenario {
   }
 
   value(name: string, at = 0): unknown {
-    return this.group(name, at)?.server?.value(this.#worldGroup(at).subject.type);
+    return this.group(name, at)?.engine?.value(this.#worldGroup(at).subject.type);
   }
 
   /** Heals everything, and applies all that the simulation checks at the end. */

@@ -57,7 +57,7 @@ describe("the simulation", () => {
   });
 
   test.each([
-    ["a deletion passes through a member that selects groups and announces no feature", 1_231_011_364],
+    ["a deletion passes through a member that selects groups", 1_231_011_364],
     ["a member without the code of a type stores an empty epoch", 1_331_014_407],
     ["a response of many runs keeps to the limit of the queue", 1_331_015_031],
     ["commits resume although damage has taken a group's records during an outage", 1_331_018_962],

@@ -53,7 +53,7 @@ export class Workload {
       return;
     }
     if (this.#random.chance(0.05)) return process.closeGroup(group);
-    if (group.server === undefined) return core.load(group, () => {});
+    if (group.engine === undefined) return core.load(group, () => {});
     this.write(machine, world, this.#random);
   }
 
@@ -62,7 +62,7 @@ export class Workload {
     const { process } = machine;
     const core = process?.core;
     const group = core?.groups.get(world.key);
-    const server = group?.server;
+    const server = group?.engine;
     if (process === undefined || core === undefined || group === undefined || server === undefined) return undefined;
     if (!isWritable(core)) return undefined;
     const past = server.vector.clone();

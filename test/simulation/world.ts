@@ -303,7 +303,7 @@ export class World {
           ...this.plan.limits,
         },
         idleGraceMs: this.plan.idleGraceMs,
-        protocol: drawProtocol(this.plan.seed, machine.name),
+        protocol: drawProtocol(this.plan.seed),
         recovers: this.plan.recovers,
         selections: machine.plan.selects === true ? (this.isHealing ? [EVERYTHING] : []) : undefined,
         snapshotIntervalMs: machine.plan.snapshotIntervalMs,
@@ -393,7 +393,7 @@ export class World {
   /** Remembers what a machine has applied. */
   #takeNote(machine: Machine): void {
     for (const group of machine.process?.core?.groups.values() ?? []) {
-      if (group.server !== undefined) hold(machine.applied, group.key, group.epoch, group.vector);
+      if (group.engine !== undefined) hold(machine.applied, group.key, group.epoch, group.vector);
     }
   }
 

@@ -10,22 +10,21 @@ const WRITES = 20;
 const FRAMES_EACH = 3;
 const IDLE_BYTES = 5000;
 
-async function measure(count: number, isReleased: boolean): Promise<Figure[]> {
+async function measure(count: number): Promise<Figure[]> {
   const crowd = new Crowd(1);
-  await crowd.grow(count, () => (isReleased ? { features: [] } : {}));
+  await crowd.grow(count);
   crowd.run(2000);
   const frames = Array.from({ length: 1 + WRITES }, (_, index) => {
     const pushes = crowd.pushesOf(() => crowd.increment(crowd.random.pick(crowd.members)));
     if (!crowd.allHave(index + 1)) throw new Error(`a write has not reached all ${count} members`);
     return pushes;
   });
-  const measures = `simulated: ${isReleased ? "released protocol" : "members"}` as const;
   const figure = (what: string, value: number, unit: string, max: number): Figure => ({
     name: `${count} members: ${what}`,
-    measures,
+    measures: "simulated: members",
     value,
     unit,
-    ...(!isReleased && { goal: { text: `<= ${max} ${unit}`, isMet: value <= max } }),
+    goal: { text: `<= ${max} ${unit}`, isMet: value <= max },
   });
   return [
     figure("one write, at most", Math.max(...frames), "frames", FRAMES_EACH * count),
@@ -34,7 +33,7 @@ async function measure(count: number, isReleased: boolean): Promise<Figure[]> {
 }
 
 export const gossip: Row = async () => {
-  const figures = await measure(100, true);
-  for (const count of SIZES) figures.push(...(await measure(count, false)));
+  const figures: Figure[] = [];
+  for (const count of SIZES) figures.push(...(await measure(count)));
   return figures;
 };

@@ -30,6 +30,7 @@ export type ReplicationErrorCode =
   | "TYPE_CONFLICT"
   | "UNKNOWN_GROUP"
   | "UNKNOWN_TYPE"
+  | "VERSION_MISMATCH"
   | "WRITE_REFUSED";
 
 /** An error of a node, replica or transport. Programming errors are `TypeError`s instead. */
@@ -45,6 +46,11 @@ export class ReplicationError extends Error {
 
 export function closed(): ReplicationError {
   return new ReplicationError("CLOSED", "the node is closed");
+}
+
+/** The message of `VERSION_MISMATCH` about a member, a server or a client. */
+export function describeOldVersion(who: string): string {
+  return `${who} runs a version before 0.6.0 and is refused; upgrade through 0.6.0, or stop all nodes and upgrade them together`;
 }
 
 export function isMemoryShort(error: unknown): error is ReplicationError {

@@ -92,7 +92,7 @@ export interface Transport {
   resume(link: Link): void;
   /**
    * Dials an address, resolves once the link is established, and redials whenever it is lost. Fails with `BAD_ADDRESS`,
-   * `DIAL_FAILED` or `NOT_ADMITTED`, and on abort with the signal's reason.
+   * `DIAL_FAILED`, `NOT_ADMITTED` or `VERSION_MISMATCH`, and on abort with the signal's reason.
    */
   connect(address: string, options?: { signal?: AbortSignal }): Promise<Link>;
   /**

@@ -76,7 +76,7 @@ class Machine {
     const group = this.core.open(["world", `${name}-0`], subject.type, false);
     this.core.load(group, () => {});
     for (let left = 3; left > 0; left--) {
-      group.server?.mutate(subject.type, (mutator) => subject.write(mutator, random, "p"));
+      group.engine?.mutate(subject.type, (mutator) => subject.write(mutator, random, "p"));
     }
   }
 
@@ -108,7 +108,7 @@ class Machine {
 
   /** What must hold of each group, whatever came in. */
   check(): void {
-    for (const { server } of this.core.groups.values()) {
+    for (const { engine: server } of this.core.groups.values()) {
       if (server === undefined || server.hasUnknownType) continue;
       must(server.pending.bytes <= PENDING_BYTES_MAX, `${server.pending.bytes} bytes are pending`);
       const body = server.snapshot()?.body;

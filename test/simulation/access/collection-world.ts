@@ -37,8 +37,6 @@ export interface CollectionOutcome {
 
 /** Safeguards to omit, in order to show that the oracle notices. */
 export interface Omissions {
-  /** Members take a released client for one that corrects its rows. */
-  readonly marksReleased?: boolean;
   /** Members forget each other while they are apart. */
   readonly forgetsMembers?: boolean;
   /** The copies of a directory share one lineage, as if a peer id named one storage. */
@@ -62,11 +60,11 @@ export class CollectionWorld {
     this.#hasCopies = omissions.sharesLineage ?? seed % 2 === 0;
     const count = this.#stage.random.pick(this.#hasCopies ? [2, 3] : [1, 2, 3]);
     this.#members = Array.from({ length: count }, (_, index) => this.#member(`m${index}`));
-    this.#clients = [this.#client("ann", false), this.#client("bob", false), this.#client("old", true)];
+    this.#clients = [this.#client("ann", true), this.#client("bob", true), this.#client("old", false)];
   }
 
   #host(name: string, options: (incarnation: string) => Partial<CoreOptions>): Host {
-    const common = { types: [COUNTERS], publishesAtOnce: () => false, collectsEagerly: true, features: undefined };
+    const common = { types: [COUNTERS], publishesAtOnce: () => false, collectsEagerly: true };
     // Without recent runs, every response is a state.
     const limits = { ...this.#stage.limits, tailBytesMax: 1, clientEventsPerSecondMax: 1000 };
     const role = {
@@ -130,15 +128,14 @@ export class CollectionWorld {
     );
   }
 
-  #client(name: string, isReleased: boolean): Host {
+  /** `isMarked`: false for actors like those that stored data of old releases has. */
+  #client(name: string, isMarked: boolean): Host {
     const { random, soon } = this.#stage;
     const outbox = new OutboxFile(this.#stage);
-    const isMarked = !isReleased || this.#omissions.marksReleased === true;
     const host: Host = this.#host(name, () => {
       const drawn = createActor(nodeBytes(name), random.bytes(8));
       const mark = (actor: typeof drawn): typeof drawn => (isMarked ? markRecounting(actor) : actor);
       return {
-        features: isReleased ? [] : undefined,
         actor: (fresh) => mark(fresh ? createActor(nodeBytes(name), random.bytes(8)) : drawn),
         selections: [KEY],
         client: {
@@ -204,7 +201,7 @@ export class CollectionWorld {
     const group = core.open(ID, COUNTERS, false);
     group.handles = 1;
     core.load(group, () => {});
-    const { server } = group;
+    const { engine: server } = group;
     if (server === undefined || core.pipeline.failure !== undefined) return;
     const [name, observed] = [random.pick(NAMES), random.chance(0.3) ? server.vector.clone() : undefined];
     const [amount, before] = [1 + random.int(1000), server.vector.total()];
@@ -217,7 +214,7 @@ export class CollectionWorld {
   }
 
   #check({ core, name: host }: Host): void {
-    const server = core.groups.get(KEY)?.server;
+    const server = core.groups.get(KEY)?.engine;
     // A client that could not correct a row is waiting for a state that replaces its own.
     if (server === undefined || core.levels.entries.get(KEY)?.isAltered === true) return;
     const known = this.#writes.filter(({ actor, seq }) => server.vector.covers(actor, seq));

@@ -72,7 +72,6 @@ export class Device {
       options: () => ({
         // Only the server knows its limit.
         limits: { ...stage.limits, clientMessageBytesMax: DEFAULT_LIMITS.clientMessageBytesMax },
-        ...(ledger.isSole && { features: undefined }),
         selections: this.#isPinned ? [PIN] : [],
         client: {
           levels: this.#levels,

@@ -142,7 +142,7 @@ export class Fates {
 
   endTick(): void {
     for (const key of this.#told) {
-      const value = this.#host.core.groups.get(key)?.server?.value(this.#stage.typeOf(key));
+      const value = this.#host.core.groups.get(key)?.engine?.value(this.#stage.typeOf(key));
       const marks = value === undefined ? [] : contentIn(this.#stage.typeOf(key), value).marks;
       for (const fate of this.#of(key)) fate.isAside = !marks.includes(markOf(fate.write.id));
     }

@@ -87,7 +87,7 @@ export class Host {
       heartbeatMs: HEARTBEAT_MS,
       snapshotIntervalMs: () => snapshotIntervalMs,
       idleGraceMs: random.pick([100, 60_000]),
-      ...drawProtocol(this.#stage.seed, this.name),
+      ...drawProtocol(this.#stage.seed),
       smallStateBytes: 0,
       ...this.#role.options(this.incarnation),
     });
@@ -170,7 +170,7 @@ export class Host {
    * each of them. Throws what `mutate` throws.
    */
   write(
-    { server, key, epoch }: Group,
+    { engine: server, key, epoch }: Group,
     ledger: Ledger,
     paddings: readonly number[],
     wrote: (write: Write) => void,
@@ -201,7 +201,7 @@ export class Host {
     if (group === undefined || (group.isEmpty && !group.hasJournalTail)) return undefined;
     this.core.load(group, nothing);
     group.watchers = 1;
-    const value = group.server?.value(this.#stage.typeOf(key));
+    const value = group.engine?.value(this.#stage.typeOf(key));
     return value === undefined ? undefined : contentIn(this.#stage.typeOf(key), value);
   }
 

@@ -97,7 +97,7 @@ export class Member {
     this.#ledger = ledger;
     this.#lacksType = stage.fault("missing type", 0.2);
     this.host = new Host(stage, name, {
-      options: () => ({ ...(this.#lacksType && { types: [] }), ...(ledger.isSole && { features: undefined }) }),
+      options: () => (this.#lacksType ? { types: [] } : {}),
       stored: () => ledger.committed(this.host.store),
       check: () => this.#check(),
       effects: {
@@ -325,7 +325,7 @@ export class Member {
     }
   }
 
-  #checkEvents({ key, epoch, server }: Group): void {
+  #checkEvents({ key, epoch, engine: server }: Group): void {
     if (server === undefined || this.#checked.get(server) === server.version) return;
     this.#checked.set(server, server.version);
     if (!server.hasUnknownType)

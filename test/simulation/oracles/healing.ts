@@ -74,7 +74,7 @@ export async function checkFinally(world: World, oracles: Oracles): Promise<void
   for (const { process } of world.machines) {
     for (const group of process?.core?.groups.values() ?? []) {
       const made = world.group(group.key);
-      const { server } = group;
+      const { engine: server } = group;
       if (process === undefined || made === undefined || server === undefined || server.hasUnknownType) continue;
       oracles.checkModel(process, made, server);
     }

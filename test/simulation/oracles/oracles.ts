@@ -1,5 +1,5 @@
 import { VersionVector } from "@coppice/crdt";
-import { type Group, type ReplicationServer, formatDigest } from "@coppice/replication/testing";
+import { type Group, type GroupEngine, formatDigest } from "@coppice/replication/testing";
 import { type Holdings, hold, missing } from "./guarantees.ts";
 import type { Machine } from "../machine.ts";
 import type { SimProcess } from "../process.ts";
@@ -11,8 +11,8 @@ export class Oracles {
   readonly #world: World;
   /** What replicas of one digest were seen to hold. */
   readonly #contents = new Map<string, { readonly canonical: string; value: string | undefined }>();
-  readonly #checkedVersions = new WeakMap<ReplicationServer, number>();
-  readonly #lastVectors = new WeakMap<ReplicationServer, VersionVector>();
+  readonly #checkedVersions = new WeakMap<GroupEngine, number>();
+  readonly #lastVectors = new WeakMap<GroupEngine, VersionVector>();
   /** Distinct states that were seen. */
   states = 0;
   #compared = 0;
@@ -35,7 +35,7 @@ export class Oracles {
   }
 
   loaded(machine: Machine, process: SimProcess, group: Group): void {
-    const { server } = group;
+    const { engine: server } = group;
     if (server === undefined) return;
     this.#world.note(process.name, `has loaded ${group.key}: ${group.vector.total()} events`);
     if (this.#world.plan.watches) group.watchers = 1;
@@ -85,7 +85,7 @@ export class Oracles {
   }
 
   check(machine: Machine, process: SimProcess, group: Group): void {
-    const { server } = group;
+    const { engine: server } = group;
     if (machine.plan.selects === true && !this.#world.isHealing && !machine.opened.has(group.key)) {
       this.#world.violate("selection", `${process.name} holds ${group.key}, which was never opened there`);
     }
@@ -113,14 +113,14 @@ export class Oracles {
     this.#checkCaps(process, server);
   }
 
-  #checkBatches(process: SimProcess, { key, server }: Group): void {
+  #checkBatches(process: SimProcess, { key, engine: server }: Group): void {
     const world = this.#world.group(key);
     if (world?.subject.invariant === undefined || server === undefined || server.hasUnknownType) return;
     const problem = world.subject.invariant(server.value(world.subject.type));
     if (problem !== undefined) this.#world.violate("batch atomicity", `${process.name}: ${world.name}: ${problem}`);
   }
 
-  #checkContents(process: SimProcess, world: WorldGroup, server: ReplicationServer): void {
+  #checkContents(process: SimProcess, world: WorldGroup, server: GroupEngine): void {
     if (server.hasUnknownType) return;
     const digest = `${world.key} ${server.epoch} ${formatDigest(server.digest())}`;
     const canonical = hexOf(server.canonical());
@@ -139,7 +139,7 @@ export class Oracles {
     this.#world.violate("equal digests", `${process.name}: ${world.name} reads ${ours}, another reads ${theirs}`);
   }
 
-  checkModel(process: SimProcess, { key, name, subject }: WorldGroup, server: ReplicationServer): void {
+  checkModel(process: SimProcess, { key, name, subject }: WorldGroup, server: GroupEngine): void {
     if (subject.read === undefined) return;
     const expected = plain(subject.read(this.#world.history.expected(key, server.epoch, server.vector)));
     const whole = server.value(subject.type);
@@ -154,7 +154,7 @@ export class Oracles {
     }
   }
 
-  #checkCaps(process: SimProcess, server: ReplicationServer): void {
+  #checkCaps(process: SimProcess, server: GroupEngine): void {
     const { pendingBytesMax, queueBytesMax } = this.#world.plan;
     // What was replayed from the journal is exempt, and rare: a large excess is not.
     if (server.pending.bytes > pendingBytesMax + 64 * 1024) {

@@ -99,7 +99,7 @@ export class Sessions {
       const core = process?.core;
       for (const world of this.#world.groups) {
         const group = core?.groups.get(world.key);
-        if (process === undefined || core === undefined || group?.server === undefined) continue;
+        if (process === undefined || core === undefined || group?.engine === undefined) continue;
         if (process.open.has(group)) places.push({ machine, process, core, world, group });
       }
     }
@@ -110,7 +110,7 @@ export class Sessions {
     const event = this.#world.workload.write(machine, world, this.#random);
     if (event === undefined) return;
     const host = process.host(group, world.subject.type);
-    const { sessionToken } = host.acknowledge(host.server(), undefined, true, { ack: "memory" });
+    const { sessionToken } = host.acknowledge(host.engine(), undefined, true, { ack: "memory" });
     host.release();
     session.token = mergeSessionTokens(session.token, sessionToken);
     const vector = event.past.clone();
@@ -192,8 +192,8 @@ export class Sessions {
 
   /** The session goes on with what it has seen. */
   #see({ place: { process, world, group }, session }: Read, host: GroupHost): void {
-    if (group.server === undefined) return;
-    if (this.#random.chance(0.25)) this.#oracles.checkModel(process, world, group.server);
+    if (group.engine === undefined) return;
+    if (this.#random.chance(0.25)) this.#oracles.checkModel(process, world, group.engine);
     if (session === undefined) return;
     session.token = mergeSessionTokens(session.token, host.sessionToken());
     hold(session.seen, group.key, group.epoch, group.vector);

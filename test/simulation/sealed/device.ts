@@ -130,7 +130,7 @@ export class Device {
 
   shown(key: string): Shown | undefined {
     const { group, type } = this.#open.get(key) ?? {};
-    return type && (group?.server?.value(type) as Shown | undefined);
+    return type && (group?.engine?.value(type) as Shown | undefined);
   }
 
   /** Returns whether it has written. */
@@ -138,13 +138,13 @@ export class Device {
     const { stage, writes } = this.#world;
     const { group, type } = this.#open.get(key) ?? {};
     if (type === undefined) this.open(key);
-    if (type === undefined || group?.server === undefined || this.host.core.pipeline.failure !== undefined)
+    if (type === undefined || group?.engine === undefined || this.host.core.pipeline.failure !== undefined)
       return false;
     const [id, slot, past] = [writes.length, stage.random.pick(["x", "y"]), this.shown(key)?.ids ?? []];
     const text = (key === CONTROL_KEY ? CONTROL_MARK : SECRET_MARK).padEnd(stage.random.int(200), ".");
     const isRolledBack = stage.fault("rollback", 0.1);
     try {
-      const stamp = group.server.mutate(type, (mutator: Mutator) => {
+      const stamp = group.engine.mutate(type, (mutator: Mutator) => {
         const made = perform(mutator, id, slot, text);
         if (isRolledBack) throw new RangeError("rolled back");
         return made;
@@ -172,7 +172,7 @@ export class Device {
   #check(): void {
     const { stage, writes, refuses } = this.#world;
     for (const [key, { group, type }] of this.#open) {
-      const { server } = group;
+      const { engine: server } = group;
       if (type === undefined || server === undefined || this.#checked.get(server) === server.version) continue;
       this.#checked.set(server, server.version);
       const flaw = findFlaw(this.shown(key) as Shown, key, writes, refuses);

@@ -117,7 +117,7 @@ export class Keeper {
     if (group === undefined) return sealedLog.encode(sealedLog.create());
     this.host.core.load(group, () => {});
     group.watchers = 1;
-    return group.server?.snapshot()?.body;
+    return group.engine?.snapshot()?.body;
   }
 
   /** The oracle of bounds, for the time after a device that could read everything has written. */

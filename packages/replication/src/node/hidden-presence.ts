@@ -8,7 +8,7 @@ import { encodeGroupId } from "@coppice/storage";
 import type { PeerId } from "../transport.ts";
 import { Replica } from "./replica/replica.ts";
 
-/** No value begins with it, so `Presence.states` skips these states, in every release. */
+/** No value begins with it, so `Presence.states` skips these states. */
 const MARK = 0xff;
 const GONE: Uint8Array = new Uint8Array(0);
 

@@ -2,12 +2,10 @@ import { gCounter } from "@coppice/crdt";
 import { encodeGroupId } from "@coppice/storage";
 import { describe, expect, it, vi } from "vitest";
 import { Application } from "../roles/client/clients.test-support.ts";
-import { membersOf } from "../core/member-protocol.ts";
 import { internalsOf } from "../internal.ts";
 import type { Node } from "../roles/member/node.ts";
 import { roleOf } from "./base-node.ts";
 import { Ghost, Grove, gate } from "./nodes.test-support.ts";
-import { ALONE_AFTER_MS } from "./peer-waits.ts";
 import { afterDelivery } from "./stopped-clock.test-support.ts";
 
 /** Nothing is compared or repeated by itself within a test. */
@@ -136,34 +134,6 @@ describe("the groups below an id are known", () => {
     const ann = await app.client("ann", SLOW);
     await internalsOf(ann).knowBelow(["rows"], undefined);
     expect([...internalsOf(ann).idsBelow(["rows"])]).toEqual([["rows", 3]]);
-  });
-
-  it("from a released member, which sends no list of an empty domain", async () => {
-    await using grove = new Grove();
-    const { core } = roleOf(await grove.start("a", [], SLOW)).driver;
-    const b = await grove.start("b", ["a"], SLOW);
-    const peers = [...roleOf(b).driver.core.peers.values()];
-    await expect.poll(() => peers[0]?.hello).toBeDefined();
-    for (const peer of peers) peer.features = new Set();
-    Object.assign(membersOf(core)?.responder ?? {}, { onMore() {} });
-    await expect(internalsOf(b).knowBelow(["rows"], undefined)).resolves.toBeUndefined();
-  });
-
-  it("not from a peer that never answers a selection, if one is needed", { tags: "deep" }, async () => {
-    await using grove = new Grove();
-    const a = await grove.start("a", [], SLOW);
-    const b = await grove.start("b", ["a"], { ...SLOW, replicate: "opened" });
-    await fill(a, "rows", 0, 1);
-    const [peer] = roleOf(b).driver.core.peers.values();
-    await expect.poll(() => peer?.features.size).toBeGreaterThan(0);
-    // As one of the first release.
-    Object.defineProperties(peer, { features: { value: new Set() }, knowsSelections: { get: () => false, set() {} } });
-    const known = internalsOf(b).knowBelow(["rows"], undefined, {
-      replicas: 1,
-      among: undefined,
-      timeoutMs: 2 * ALONE_AFTER_MS,
-    });
-    await expect(known).rejects.toMatchObject({ code: "TIMEOUT" });
   });
 
   it("with a timeout that each fetched group starts again", { tags: "deep" }, async () => {

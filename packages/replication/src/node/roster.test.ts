@@ -148,6 +148,7 @@ describe("a roster", () => {
     ghost.say({ kind: "vector", group, intent: "tell", vector: new VersionVector() });
     const all = new VersionVector(Object.entries(onA.status.vector) as [Actor, number][]);
     ghost.say({ kind: "vector", group, intent: "answer", vector: all });
+    ghost.say({ kind: "known", isReply: true, members: ["a"], processes: [] });
     expect(await collected).toMatchObject({ collected: 1 });
   });
 

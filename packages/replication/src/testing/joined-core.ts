@@ -4,7 +4,6 @@ import { type ClientRoleEnvironment, ServerLink } from "../clients/protocol/link
 import type { CoreOptions as BaseOptions } from "../core/core-options.ts";
 import { Core as BaseCore } from "../core/core.ts";
 import { ChangeLog } from "../core/directory/change-log.ts";
-import { addReleasedMethods } from "../core/group/released-engine.ts";
 import { adoptScanned } from "../core/lifecycle/group-table.ts";
 import { MemberProtocol, type ServingEnvironment, membersOf } from "../core/member-protocol.ts";
 import { type ClientProtocol, clientsOf } from "../clients/serving/protocol.ts";
@@ -22,9 +21,7 @@ export class Core extends BaseCore {
 
   constructor(options: CoreOptions) {
     const { client } = options;
-    super({ ...options, engineCreated: addReleasedMethods }, (parts) =>
-      client === undefined ? new MemberProtocol(parts) : new ServerLink(parts, client),
-    );
+    super(options, (parts) => (client === undefined ? new MemberProtocol(parts) : new ServerLink(parts, client)));
     if (this.members === undefined) this.table.changeListeners.add((key) => this.changes.note(key));
     this.adopt = (stored) => adoptScanned(this.table, stored, options.now());
   }
@@ -46,7 +43,7 @@ export class Core extends BaseCore {
   }
 
   /** The member's parts, which the constructor has made. */
-  join(_Protocol?: typeof MemberProtocol): MemberProtocol {
+  join(): MemberProtocol {
     if (this.members === undefined) throw new TypeError("only a member asks this");
     return this.members;
   }

@@ -2,7 +2,6 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import type { Core } from "../core/core.ts";
 import type { Group } from "../core/directory/group.ts";
-import type { ReleasedEngine } from "../core/group/released-engine.ts";
 import { GroupHost as BaseHost, type HostEnvironment as BaseEnvironment } from "../node/replica/group-host.ts";
 import type { GroupSubscriptions } from "../node/replica/subscriptions.ts";
 
@@ -13,10 +12,5 @@ export class GroupHost extends BaseHost {
 
   constructor(group: Group, type: AnyCrdtType, core: Core, environment: HostEnvironment) {
     super(group, type, core, environment, environment);
-  }
-
-  /** The released name of `engine`. */
-  server(): ReleasedEngine {
-    return this.engine() as ReleasedEngine;
   }
 }

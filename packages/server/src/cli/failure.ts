@@ -85,6 +85,7 @@ const CODES: ReadonlyMap<string, number> = new Map([
   ["OUT_OF_REACH", EXIT.unavailable],
   ["RATE_LIMITED", EXIT.unavailable],
   ["RELAY_LIMITED", EXIT.unavailable],
+  ["VERSION_MISMATCH", EXIT.unavailable],
   ["MEMORY_SHORT", EXIT.unavailable],
   ["RESTORE_PENDING", EXIT.unavailable],
   ["OVERLOADED", EXIT.unavailable],

@@ -79,10 +79,7 @@ test.each<[RegExp, Partial<Facts>]>([
     /^error members: n1 .* 2 h.*: refused.*remove P1/,
     { members: members({ state: "missing" }), conditions: [MISSING], notices: [{ ...REFUSED, peer: "P1" }] },
   ],
-  [
-    /^warning versions: this node runs 1; n1 2, n2 reports no version/,
-    { members: members({ version: "2" }, { version: null }) },
-  ],
+  [/^warning versions: this node runs 1; n1 2\. Finish/, { members: members({ version: "2" }, { version: null }) }],
   [/^error backups: the newest backup is 3 h old/, { backups: { ...BACKUPS, isOverdue: true } }],
 ])("finds %s", (pattern, facts) => {
   expect(problems(facts)).toEqual([expect.stringMatching(pattern)]);
@@ -117,19 +114,8 @@ test("a disk is judged by its bytes and its inodes, each file system once", asyn
   expect(await checkDisks([here, `${here}/..`, `${here}/none`])).toMatchObject([{}, { severity: "error" }]);
 });
 
-test.each([
-  [0, "ok"],
-  [2, "warning"],
-])("groups with many actors, and %i linked nodes that limit them: %s", (olderNodes, severity) => {
-  const findings = diagnose({ ...WELL, manyActors: { groups: ["views/home"], most: 41_000, olderNodes } });
-  expect(findings.filter(({ message }) => message.includes("41000 actors"))).toMatchObject([
-    { area: "versions", severity, groups: ["views/home"] },
-  ]);
-});
-
 test("a program, which reports no version, is not taken for an unfinished upgrade", () => {
-  const facts = { members: members({}, { version: null }), peersAfter010: ["P1", "P2"] };
+  const facts = { members: members({}, { version: null }) };
   expect(problems(facts)).toEqual([]);
   expect(diagnose({ ...WELL, ...facts }).find(({ area }) => area === "versions")?.message).toMatch(/programs.*: n2$/);
-  expect(problems({ ...facts, peersAfter010: ["P1"] })).toEqual([expect.stringMatching(/n2 reports no version/)]);
 });

@@ -117,7 +117,7 @@ function checkUser({ id, expiresAt, rules, budget }: User): void {
     throw new TypeError("a user's expiresAt must be a number of Unix milliseconds");
   }
   void new CompiledRules(rules);
-  // A released program may return its own data as `budget`, so other names are allowed.
+  // A program may return its own data as `budget`, so other names are allowed.
   for (const name of [
     "bytesMax",
     "groupsMax",

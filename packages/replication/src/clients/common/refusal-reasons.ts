@@ -1,5 +1,5 @@
-// How the reasons of refusals and obstacles begin, and the code of each. Messages and stored lists carry only the text, so that
-// every release can read them. A text here must therefore not change.
+// How the reasons of refusals and obstacles begin, and the code of each. Messages and stored lists carry only the text.
+// A text here must therefore not change.
 
 /**
  * Why a write waits or was set aside, for a page that has its own wording. `budget`: the account has no room. `too-large`: the write

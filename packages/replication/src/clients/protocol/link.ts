@@ -12,7 +12,6 @@ import type { FreshRun } from "../../core/group/changes.ts";
 import { isRestoredEpoch, spansRestore } from "../../core/group/restored-epoch.ts";
 import type { Peer } from "../../core/peers/peer.ts";
 import { SERVER_HELLO } from "../../core/sync/peer-protocol.ts";
-import { FRAGMENT_BYTES } from "../../core/wire/frames.ts";
 import type {
   Access,
   CredentialReply,
@@ -379,7 +378,6 @@ export class ServerLink implements CoreRole {
     this.#users = this.#linkUser = undefined;
     this.writes.uploads.linkUp();
     this.writes.epochs.linkUp(server, this.retention.runs.groups.keys(), this.#environment.levels);
-    server.fragmentBytes = FRAGMENT_BYTES;
     this.#heard = 0;
     this.answers.restart(this.#core.selection.selections.groups);
     this.writes.sender.linkUp();
@@ -516,7 +514,7 @@ export class ServerLink implements CoreRole {
     this.#heard++;
     if (reply.accepted > 0) this.#dropOvertaken(server);
     const { record } = this.outbox;
-    const isSole = server.features.has("sole");
+    const isSole = server.isSole === true;
     server.sentBytesMax = reply.messageBytesMax;
     if (reply.messageBytesMax !== this.messageBytesMax || isSole !== record.isSole) {
       record.messageBytesMax = reply.messageBytesMax;
@@ -748,7 +746,7 @@ export class ServerLink implements CoreRole {
     this.writes.uploads.markUnsent();
     this.outbox.flush();
     if (server === undefined) return;
-    if (server.isLeased) this.#environment.presence.renew(server);
+    this.#environment.presence.renew(server);
     for (const key of this.#refilling) {
       const group = this.#core.groups.get(key);
       if (group?.phase !== "active" || group.isCompared) this.#endRefill(server, key);

@@ -8,7 +8,6 @@ import type { Limits } from "../../core/limits.ts";
 import { nodeBytes } from "../../core/node-name.ts";
 import { Bucket, PeerMeter } from "../../core/peers/peer-meter.ts";
 import { Peer, SHORT_BACKLOG_PART } from "../../core/peers/peer.ts";
-import { FRAGMENT_BYTES } from "../../core/wire/frames.ts";
 import { encodeAnyMessage } from "../../core/wire/member-codec.ts";
 import type {
   Access,
@@ -106,6 +105,8 @@ export class Client extends Peer {
   /** What it was last told of its credentials, and a hash of their rules. */
   toldLogin = "";
   rulesHash = "";
+  /** Whether it runs a version that is refused. Its messages are ignored. */
+  declare isOutdated: true | undefined;
   /** When the link ends unless a credential counts by then, and what else is due when; in steady milliseconds. */
   endsAt: number = Number.POSITIVE_INFINITY;
   heartbeatAt = 0;
@@ -126,7 +127,6 @@ export class Client extends Peer {
     super(link, own, new PeerMeter(EPHEMERAL_RATES));
     this.isClientLink = true;
     this.sentBytesMax = limits.messageBytesMax;
-    this.fragmentBytes = FRAGMENT_BYTES;
     this.shortBacklogBytes = SHORT_BACKLOG_PART * limits.queueBytesMax;
     this.#environment = environment;
     this.node = bytesToHex(nodeBytes(link.peer));

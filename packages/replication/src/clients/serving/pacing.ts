@@ -44,7 +44,7 @@ export interface PacingEnvironment {
 
 /**
  * The link is paused meanwhile, so its flow control stops the sender and tells it when to continue. The messages keep their
- * order: to a client of any release this is a slow network.
+ * order: to a client this is a slow network.
  */
 export class Pacing {
   readonly #core: CoreEnvironment;

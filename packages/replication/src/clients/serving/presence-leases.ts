@@ -1,8 +1,8 @@
 /**
  * The server's end of leased links; see `core/peers/presence.ts`.
  *
- * A client gets the unchanged states of its groups only in a *refresh*, which shares the packet of a heartbeat. Members, the other
- * servers of a fleet and older clients need more repeats than a leased client sends, so the server makes them.
+ * A client gets the unchanged states of its groups only in a *refresh*, which shares the packet of a heartbeat. Members and the
+ * other servers of a fleet need more repeats than a client sends, so the server makes them.
  */
 import type { CoreEnvironment } from "../../core/peers/core-environment.ts";
 import type { Entry } from "../../core/peers/presence-room.ts";
@@ -30,16 +30,17 @@ export class PresenceLeases {
     table.onUnrelayed = (topic, origin, entry, lessee) => {
       if (lessee !== undefined) return this.#repeat(topic, origin, entry, false);
       for (const peer of core.peers.audience(topic))
-        if (peer.isLeased && peer.isOriginOf?.(origin) === false) peer.postIfRoom(encoded(topic.key, origin, entry));
+        if (peer.isClientLink && peer.isOriginOf?.(origin) === false)
+          peer.postIfRoom(encoded(topic.key, origin, entry));
     };
   }
 
   /** Call at every heartbeat. */
-  tick(clients: Iterable<Client>, now: number): void {
+  tick(now: number): void {
     if (now < this.#repeatAt) return;
     this.#repeatAt = now + REPEAT_MS;
     const { members, onRelay } = this.#core.peers;
-    if (members.size === 0 && onRelay === undefined && [...clients].every(({ isLeased }) => isLeased)) return;
+    if (members.size === 0 && onRelay === undefined) return;
     for (const { topic, entries } of this.#table.received.values())
       for (const [origin, entry] of entries) if (entry.lessee !== undefined) this.#repeat(topic, origin, entry, true);
   }
@@ -59,7 +60,7 @@ export class PresenceLeases {
   /** Begins a refresh if one is due, or the client's queue has dropped something. */
   review(client: Client, now: number, hasHeartbeat: boolean): void {
     const dueAt = client.refreshedAt + (hasHeartbeat ? REPEAT_MS : REFRESH_MS);
-    if ((now < dueAt && !client.hasMissed) || !client.isLeased || this.#refreshes.has(client)) return;
+    if ((now < dueAt && !client.hasMissed) || this.#refreshes.has(client)) return;
     const rest = this.#states(client, client.hasMissed);
     client.refreshedAt = now;
     client.hasMissed = false;

@@ -44,8 +44,7 @@ export class ClientPresence {
     if (message.state.length === 0) origins.delete(origin);
     else client.present.set(message.key, origins.add(origin));
     // A client that is notified of a drop repeats its states.
-    if (!this.#parts.presence.onPresence(client, { ...message, origin, clock }) && client.isLeased)
-      client.dropped ||= 1;
+    if (!this.#parts.presence.onPresence(client, { ...message, origin, clock })) client.dropped ||= 1;
   }
 
   /** Removes a client from a group at once: it has lost its link or its right. */
@@ -54,7 +53,7 @@ export class ClientPresence {
     client.present.delete(key);
     for (const origin of origins) {
       // It has expired, or the client has moved to another server.
-      if (client.isLeased && this.#parts.presence.received.get(key)?.entries.get(origin)?.lessee !== client) continue;
+      if (this.#parts.presence.received.get(key)?.entries.get(origin)?.lessee !== client) continue;
       this.#parts.presence.accept(client, { kind: "presence", key, origin, clock: this.#nextClock(), state: GONE });
     }
   }

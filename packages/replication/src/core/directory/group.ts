@@ -16,7 +16,6 @@ import {
 } from "./group-rows.ts";
 import type { Issued } from "../group/incarnation.ts";
 import type { GroupEngine } from "../group/engine.ts";
-import type { ReleasedEngine } from "../group/released-engine.ts";
 import type { RestingGroup } from "./resting-group.ts";
 
 /** The first value of a field for a time. After a small integer, V8 would convert every group once one gets a real time. */
@@ -188,11 +187,6 @@ export class Group {
 
   get engine(): GroupEngine | undefined {
     return this.#engine;
-  }
-
-  /** The released name of `engine`. Only for the core of `./testing`, whose engines are of this class. */
-  get server(): ReleasedEngine | undefined {
-    return this.#engine as ReleasedEngine | undefined;
   }
 
   get typeName(): string {

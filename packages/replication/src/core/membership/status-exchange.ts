@@ -8,7 +8,7 @@ import type { Status } from "../wire/messages.ts";
 
 type OwnStatus = Omit<Status, "kind" | "isQuestion" | "domains">;
 
-/** A status follows each hello, so it needs no feature: a peer that compares without one is of a release, and skips the message. */
+/** A status follows each hello. */
 export class StatusExchange {
   readonly #core: CoreEnvironment;
   readonly #own: () => OwnStatus;

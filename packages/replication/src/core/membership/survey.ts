@@ -106,7 +106,7 @@ export class Survey {
   }
 }
 
-/** Whether a peer has joined its cluster. Releases up to 0.4.0 do not say. */
+/** Whether a peer has joined its cluster. It counts as joined until its status arrives. */
 export function isWhole({ status }: Peer): boolean {
   return (status?.phase ?? "member") === "member";
 }

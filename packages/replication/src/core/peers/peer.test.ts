@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { DEFAULT_LIMITS } from "../limits.ts";
+import { FRAGMENT_BYTES } from "../wire/frames.ts";
 import { Peer, takesList } from "./peer.ts";
 
 it("a peer that takes nothing makes a node hold a bounded queue, whatever is queued for it", () => {
@@ -30,11 +31,11 @@ it("a group that is written to faster than a link carries leaves room for the ot
   post("busy");
   expect(peer.queueBytes).toBe(1_000_000);
   peer.flush(() => false);
-  // Two messages make the backlog long, and two more are the group's share.
+  // One message makes the backlog long, and two more are the group's share.
   post("busy");
-  expect(peer.queueBytes).toBe(400_000);
+  expect(peer.queueBytes).toBe(300_000);
   post("other");
-  expect(peer.queueBytes).toBe(600_000);
+  expect(peer.queueBytes).toBe(500_000);
   peer.drained();
   expect(peer.flush(() => true)).toEqual(["busy", "other"]);
   post("busy");
@@ -60,7 +61,7 @@ it("a large message goes to the transport only as fast as that takes it", () => 
   expect(frames).toBe(2);
   peer.drained();
   peer.flush(() => ++frames > 0);
-  expect(frames).toBe(8);
+  expect(frames).toBe(Math.ceil(2_000_000 / FRAGMENT_BYTES));
 });
 
 it("the message that ends a response is queued behind a state that exceeds the queue's limit", () => {

@@ -152,15 +152,15 @@ export class PresenceTable {
     const room = this.#room(topic);
     const known = room.entries.get(said.origin);
     // A server repeats a state, and reports its expiry, under the same clock.
-    if (known !== undefined && known.clock >= said.clock + Number(from.isLeased)) return;
+    if (known !== undefined && known.clock >= said.clock + Number(from.isClientLink)) return;
     const isThere = said.state.length > 0;
     if (isThere && !known?.state.length && room.isFull) return this.#noticeFull(said.key, now);
     const isRepeat = known !== undefined && equals(known.state, said.state);
     const isLocal = known === undefined && room.isOverrun(now);
     // An unchanged state stays the same object, which readers recognize without comparing its bytes.
     const state = isRepeat ? known.state : said.state.slice();
-    const expiresAt = now + (from.isLeased || !isThere ? LEASE_MS : EXPIRE_MS);
-    const entry = { clock: said.clock, state, expiresAt, lessee: from.isLeased && isThere ? from : undefined };
+    const expiresAt = now + (from.isClientLink || !isThere ? LEASE_MS : EXPIRE_MS);
+    const entry = { clock: said.clock, state, expiresAt, lessee: from.isClientLink && isThere ? from : undefined };
     room.put(said.origin, entry, now);
     if (isLocal) this.onUnrelayed?.(topic, said.origin, entry);
     else relay(this.#core, topic, said, from, isRepeat);
@@ -196,7 +196,7 @@ export class PresenceTable {
       if (room.entries.size === 0) this.received.delete(room.topic.key);
     }
     const [peer] = this.#core.peers.members.values();
-    if (peer?.isLeased !== true) this.#repeatAfter(REPEAT_MS);
+    if (peer?.isClientLink !== true) this.#repeatAfter(REPEAT_MS);
     else if (!peer.hasMissed) this.#repeatAfter(RENEW_MS);
     else if (now >= this.#repeatedAt + REPEAT_MS) this.#makeUp(peer);
   }

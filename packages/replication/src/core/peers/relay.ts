@@ -42,7 +42,7 @@ export function relay(
   isRepeat?: boolean,
 ): number {
   const [server] = core.peers.members.values();
-  if (server?.isLeased === true && from === undefined) {
+  if (server?.isClientLink === true && from === undefined) {
     const engine = core.groups.get(group.key)?.engine;
     // A direct edit of a document becomes an event only with its commit.
     const isAhead = engine?.type.settle === undefined ? engine?.incarnation.hasUnpublished : !core.storage.isIdle;
@@ -70,8 +70,8 @@ export function relayAlong(
   core.peers.onRelay?.(message, from);
   const usualMs = Math.max(waitMsOf(peers.length, isRepeat), delay === "write" ? WRITE_WAIT_MS : 0);
   for (const peer of peers) {
-    if (isRepeat === true && peer.isLeased) continue;
-    const waitMs = delay === "routine" && peer.isLeased ? Infinity : usualMs;
+    if (isRepeat === true && peer.isClientLink) continue;
+    const waitMs = delay === "routine" && peer.isClientLink ? Infinity : usualMs;
     const isOrigin = peer.isOriginOf?.(message.origin) ?? message.origin === peer.id;
     if (!isOrigin && !peer.postIfRoom(encode(peer), waitMs)) dropped++;
   }

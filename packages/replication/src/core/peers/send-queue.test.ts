@@ -25,7 +25,6 @@ const bundle = (...keys: string[]): Message => ({ kind: "bundle", parts: keys.ma
 
 function narrowLink(limits = DEFAULT_LIMITS, now?: () => number) {
   const peer = new Peer({ peer: "a", incarnation: "", addresses: [] }, limits);
-  peer.agree(new Set(["resume"]));
   const reassembly = new Reassembly(2 ** 24);
   const arrived: string[] = [];
   const receive = (bytes: Uint8Array | undefined): void => {

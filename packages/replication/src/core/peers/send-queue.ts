@@ -1,12 +1,5 @@
 // The messages that wait for one link, and the order in which they leave.
-import {
-  FRAGMENT_BYTES_MAX,
-  type FragmentStart,
-  fragmentOf,
-  packFrame,
-  packFrames,
-  packShared,
-} from "../wire/frames.ts";
+import { FRAGMENT_BYTES, type FragmentStart, fragmentOf, packFrame, packFrames, packShared } from "../wire/frames.ts";
 import { subjectsOf } from "../wire/subjects.ts";
 import { Overtaking, PASSING_BYTES_MAX, type Queued } from "./overtaking.ts";
 
@@ -28,15 +21,13 @@ interface Tick {
 /**
  * Messages leave in order while the transport takes them. What it does not take is the *backlog*. Whenever the transport has
  * room again, the small messages that do not depend on the backlog go first; see `Overtaking`. Large messages leave in
- * fragments, one message at a time. Every release accepts other messages between two fragments.
+ * fragments, one message at a time. A receiver accepts other messages between two fragments.
  */
 export class SendQueue {
   /** Larger messages travel in fragments of this size. */
-  fragmentBytes: number = FRAGMENT_BYTES_MAX;
+  fragmentBytes: number = FRAGMENT_BYTES;
   /** Of the messages that can be resumed; see `KeptMessages` and `ResumableRuns`. */
   declare starts: WeakMap<Uint8Array, FragmentStart> | undefined;
-  /** Whether messages may pass the backlog. */
-  overtakes = false;
   /** Whether the transport takes nothing until it reports `drained`. */
   isBlocked = false;
   /**
@@ -136,7 +127,7 @@ export class SendQueue {
     [this.#tickBytes, this.hasLostWrite] = [0, false];
     if (this.isBlocked) return;
     this.#newBytes = 0;
-    const isLong = this.bytes > this.fragmentBytes && this.overtakes;
+    const isLong = this.bytes > this.fragmentBytes;
     if (this.awaitsLogin || (hasWaited && isLong && !backlog.isDue)) this.#overtake(backlog, time, passed);
     while (!this.isBlocked) {
       const ahead = backlog.frames.shift();

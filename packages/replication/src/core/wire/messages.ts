@@ -49,9 +49,9 @@
  * | 40   | status    | byte question, byte phase, byte storage, uint expected, uint hops, uint members, uint n, n * (string domain, uint groups), uint n, n * string successor |
  * | 41   | deletions | string key, records (`deletion-codec.ts`): before the first message of the epoch that follows them |
  *
- * Between members with the feature `sparse-relay`, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
- * With the feature `leases`, a client's `presence` and `broadcast` may end with an empty `via` and `byte delay` (`DELAYS`).
- * With the feature `order`, flag 8 of a client's `events` adds `string key, actor, uint seq`, and a server adds 16 to an unconditional level.
+ * Between members, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
+ * A client's `presence` and `broadcast` may end with an empty `via` and `byte delay` (`DELAYS`).
+ * Flag 8 of a client's `events` adds `string key, actor, uint seq`, and a server adds 16 to an unconditional level.
  *
  * cell: four uint32, little-endian. group: string type, uint epoch, string key. hash: uint of 32 bits. digest: two uint32,
  * little-endian. What changes least from one group to the next stands first: see `frames.ts`.

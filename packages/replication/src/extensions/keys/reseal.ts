@@ -71,7 +71,6 @@ async function whileTransferring(
   const { signal } = watching;
   const end = (): void => watching.abort();
   const { link } = driver as Partial<TabDriver>;
-  // A holder that runs a released version rejects the call.
   (link?.call("whenStalled", [QUIET_MS], signal) ?? whenStalled(driver, QUIET_MS, signal)).then(end, end);
   try {
     for (let isRepeat = false; ; isRepeat = true) {
@@ -108,7 +107,7 @@ async function resealGroup(
   if (from) await whileTransferring(driver, options, () => host.readBarrier({ ...wait, from }, due));
   device.refresh(key);
   const state = host.engine().state as SealedState;
-  // Release 0.2.0, which has only lists, promises that a stranger's writes under a wrong key stop nobody.
+  // With a plain list of keys, a stranger's writes under a wrong key must stop nobody.
   const isExcused = allowsLocked ?? (!device.hasRing(key) && sealedState.hasOnlyStrays(state));
   const locked = isExcused ? 0 : sealedState.locked(state);
   const failure = `group ${formatGroupId(replica.id)} was not resealed`;

@@ -1,8 +1,6 @@
 // @module-tag deep
 import { lwwMap } from "@coppice/crdt";
 import { afterEach, expect, test, vi } from "vitest";
-import { servicesOf } from "../member/node.ts";
-import { clientsOf } from "../../clients/serving/protocol.ts";
 import { Application } from "./clients.test-support.ts";
 
 const NO_RETRIES = { heartbeatMs: 3_600_000, syncIntervalMs: 3_600_000 };
@@ -92,20 +90,6 @@ test("a cursor shares the frame of the write that it follows", async () => {
   room.ann.broadcast(Uint8Array.of(1));
   for (let step = 0; step < 4; step++) await pass(1);
   expect([room.heard, room.bob.value(), room.framesToBob() - before]).toEqual([[1], { k: 1 }, 1]);
-});
-
-test("without leases, repeats of presence share a frame, and a change does not wait for them", async () => {
-  await using room = await meet(9);
-  for (const client of clientsOf(servicesOf(room.server).role.driver.core)?.linked.values() ?? [])
-    client.agree(new Set());
-  const set = async (state: string): Promise<number> => {
-    room.ann.presence.set(state);
-    await pass(0);
-    return room.framesToBob();
-  };
-  expect([await set("a"), await set("a"), await set("b"), await set("b"), await set("b")]).toEqual([1, 1, 2, 2, 2]);
-  await pass(1000);
-  expect(room.framesToBob()).toBe(3);
 });
 
 test("what waits for a client is not sent because of its own presence", async () => {

@@ -3,7 +3,6 @@
 import { type AnyCrdtType, type MutatorOf, VersionVector, gCounter } from "@coppice/crdt";
 import { expect, test, vi } from "vitest";
 import type { Node } from "../member/node.ts";
-import { NodeInternals } from "../member/node-internals.ts";
 import type { NodeOptions } from "../../node/node-options.ts";
 import { altered, notes } from "../../node/nodes.test-support.ts";
 import { stoppedClock } from "../../node/stopped-clock.test-support.ts";
@@ -100,7 +99,7 @@ test("members that differ in more writers than a sketch holds exchange a larger 
   expect(b.peers()[0]?.bytesOut).toBeLessThan(10_000);
 });
 
-test("a group of more than 100 000 actors takes a new writer, with a warning", { tags: "deep" }, async () => {
+test("a group of more than 100 000 actors takes a new writer", { tags: "deep" }, async () => {
   await using app = new Application();
   app.users.set("ann", ANN);
   const server = await app.server({ storage: await agedCounter(ID, 200_000) });
@@ -108,8 +107,6 @@ test("a group of more than 100 000 actors takes a new writer, with a warning", {
   await copy.mutate((counter) => counter.increment(), { ...SAVED, timeoutMs: 100_000 });
   await expect.poll(() => copy.value(), { timeout: 100_000 }).toBe(200_001);
   expect((await server.open(ID, gCounter)).value()).toBe(200_001);
-  expect(app.codes().filter((code) => code === "MANY_ACTORS")).toHaveLength(1);
-  expect(await new NodeInternals(server).manyActors()).toEqual({ groups: [[ID, 200_001]], olderNodes: 0 });
 });
 
 test("the pages of one user share a rate of new actors, and the writes above it wait", async () => {

@@ -70,19 +70,6 @@ test("a busy crowd gets all states only once in 15 seconds", { tags: "deep" }, a
   expect([Math.floor((bytesToBob() - before) / 50_000), room.bob.sees().length]).toEqual([4, 53]);
 });
 
-test("a client without leases sees and is seen", async () => {
-  await using room = await meet();
-  const ends = [
-    ...driverOf(room.bob.node).core.peers.values(),
-    clientsOf(driverOf(room.server).core)?.linked.get("bob"),
-  ];
-  for (const peer of ends) peer?.agree(new Set());
-  const changed = vi.fn<() => void>();
-  for (const { replica } of [room.ann, room.bob]) replica.presence.subscribe(changed);
-  await pass(60);
-  expect([room.bob.sees(), changed.mock.calls]).toEqual([["ann", "bob", "member"], []]);
-});
-
 test.each([
   ["ann", "server-clients", ["bob", "member"], ["bob", "member"]],
   ["bob", "server-clients", ["bob"], ["ann", "member"]],

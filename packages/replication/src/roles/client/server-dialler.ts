@@ -7,6 +7,8 @@ import type { Driver } from "../../node/driver.ts";
 
 const PAUSE_MS = 100;
 const PAUSE_MS_MAX = 5000;
+/** After so many retries, the pause has reached its maximum. */
+const RETRIES_MAX = 6;
 const DIAL_MS = 10_000;
 
 /** One address is redialled by the transport. Of several, one is dialled at a time, and the next when its link is lost. */
@@ -29,7 +31,8 @@ export class ServerDialler {
       else if (!this.isMoving) this.#left.clear();
       if (event === "join" || this.#addresses.size < 2 || this.#server !== undefined) return;
       this.#last = this.#last.then(() => driver.transport().disconnect(peer)).catch(() => {});
-      this.#dialLater(0);
+      // All servers may be too old, so a refusal gets the longest pause.
+      this.#dialLater(driver.lastRefused === peer ? RETRIES_MAX : 0);
     });
   }
 

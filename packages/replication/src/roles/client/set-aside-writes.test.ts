@@ -116,7 +116,7 @@ test("a server announces that it is the only member only while it knows no other
   const isSole = async (name: string, server: string): Promise<boolean | undefined> => {
     const client = await app.client(name, { types }, [server]);
     await (await client.open(["stock"], stock)).mutate((each) => each.at(name).increment(), STORED);
-    return [...coreOf(client).peers.values()][0]?.features.has("sole");
+    return [...coreOf(client).peers.values()][0]?.isSole;
   };
   await app.server({ types, access }, "plain");
   const declared = await app.server({ types, access, soleMember: true }, "declared");
@@ -135,7 +135,7 @@ test("a client whose first frame is lost learns with its login that the server i
   transport.send = (link, frame) => frames++ === 0 || send(link, frame);
   const client = await app.client("ann", { types, transport, heartbeatMs: 10 });
   await expect.poll(() => client.login).toBe("accepted");
-  expect([...coreOf(client).peers.values()][0]?.features.has("sole")).toBe(true);
+  expect([...coreOf(client).peers.values()][0]?.isSole).toBe(true);
 });
 
 test("watchers hear of a key that is removed in the tick in which the state is replaced", async () => {

@@ -397,15 +397,13 @@ test("the claims of idle clients are renewed, and a link whose claim is gone end
   expect(linked()?.get("ann") === ann).toBe(true);
 });
 
-test("a client does not rebase an increment that it has sent to a server without the feature", async () => {
+test("a client does not rebase an increment that it has sent to a server that is not sole", async () => {
   await using lab = new StallLab();
   const { b } = await lab.servers();
   const ann = await lab.client("ann", {}, ["a"]);
   const ofAnn = await openStock(ann);
   expect(await add(ofAnn, "lamp", 1)).toBe("counts");
-  // As if the server were of release 0.2.0.
-  for (const server of roleOf(ann).driver.core.peers.values())
-    server.features = new Set([...server.features].filter((feature) => feature !== "sole"));
+  for (const server of roleOf(ann).driver.core.peers.values()) server.isSole = false;
   const stalled = lab.stall();
   const writes = [add(ofAnn, "banned", 1), add(ofAnn, "lamp", 10)];
   await stalled;

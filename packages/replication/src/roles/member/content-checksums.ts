@@ -3,7 +3,7 @@
  *
  * Each side reads its groups in one scan, hashes each one's events and canonical content, and adds the hashes up in buckets.
  * The groups of a bucket whose sums agree are equal. Nothing is said of the others, nor of groups that were left out or of
- * peers that do not answer, as older versions do not: those are for `Node.verify`, one by one.
+ * peers that do not answer: those are for `Node.verify`, one by one.
  */
 import { Writer } from "@coppice/crdt";
 import { type Digest, type GroupStorage, type ScannedSnapshot, withLookups } from "@coppice/storage";

@@ -1,11 +1,10 @@
 // What a deletion spares, and what a member knows to be confirmed. The device worlds of the simulation combine these with faults.
-import { type Actor, VersionVector } from "@coppice/crdt";
 import { yjsDoc } from "@coppice/crdt/yjs";
-import { type GroupId, encodeGroupId, memoryStorage } from "@coppice/storage";
+import { type GroupId, memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
 import { subdocumentId } from "../../core/group/subdocument-ids.ts";
 import { inspect } from "../../inspect.ts";
-import { Grove, Ghost, notes } from "../../node/nodes.test-support.ts";
+import { Grove, notes } from "../../node/nodes.test-support.ts";
 import type { Node } from "./node.ts";
 
 /** Three members that have met. Each start dials those that are running. */
@@ -108,18 +107,3 @@ test("a device counts its deletion as unsent until another has it", async () => 
   await stop("a", "b");
   expect(await inspect(await start("a"))).toEqual([]);
 });
-
-test.for([false, true])(
-  "a deletion that a release passes on spares everything (with a vector: %s)",
-  async (hasVector) => {
-    const { grove, stop, b } = await three("pairs");
-    await stop("a", "c");
-    const released = new Ghost(grove, "c");
-    await released.haunt("b");
-    const group = { key: encodeGroupId("list"), type: notes.name, epoch: 2 };
-    const entries = Object.entries((hasVector && b.group("list")?.vector) || {}) as [Actor, number][];
-    released.say({ kind: "vector", group, intent: "tell", vector: new VersionVector(entries) });
-    await expect.poll(async () => (await b.readSuperseded("list", 1))?.value).toEqual({ title: "1" });
-    await released.leave();
-  },
-);

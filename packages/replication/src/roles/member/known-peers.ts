@@ -7,7 +7,7 @@ const STORED_MAX = 100;
 /** Peers whose addresses are remembered, linked or not. */
 const ADDRESSED_MAX = 1000;
 
-/** Marks a stored address that this node has dialled and that its peer does not announce. Released versions skip it. */
+/** Marks a stored address that this node has dialled and that its peer does not announce. */
 const DIALLED = "dialled:";
 
 /** The stored addresses as a transport takes them. */

@@ -9,8 +9,7 @@ export function tabInquiries(role: Role & TabCalls): Inquiries {
       role.call("collect", id, signal, { timeoutMs, dryRun, ...(force && { force }) }),
     holders: (id, { signal, timeoutMs }) => role.call("holders", id, signal, { timeoutMs }),
     async deliver(timeoutMs, signal) {
-      // A holder of release 0.4.0 takes the argument for the options.
-      const isDelivered = await role.call<boolean>("deliver", { timeoutMs }, signal, { timeoutMs });
+      const isDelivered = await role.call<boolean>("deliver", undefined, signal, { timeoutMs });
       // The holder cannot deliver writes that it has failed to take from this tab.
       role.driver.core.pipeline.check();
       return isDelivered;

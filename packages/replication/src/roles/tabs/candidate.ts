@@ -148,10 +148,9 @@ export class Candidate {
       if (link !== undefined) link.credentials.lender = new LentCredentials(name, link, signal);
       inherit();
       await takeIn(node, formerStores, this.#environment.kind);
-      const giveWay = (): void => void (signal.aborted || this.#lineUp());
-      this.#answerClaims(link, signal, giveWay);
+      this.#answerClaims(link, signal, () => void (signal.aborted || this.#lineUp()));
       this.#led = signal;
-      void new Holder(name, node, notices, this.#environment.shelf, signal, giveWay);
+      void new Holder(name, node, notices, this.#environment.shelf, signal);
       await whenAborted(signal);
       await (this.#life.signal.aborted ? node.close() : abandon(node, options.storage, release));
     } finally {

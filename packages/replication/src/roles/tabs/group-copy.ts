@@ -37,7 +37,7 @@ export class GroupCopy {
   /** Calls under way that need the subscription. */
   calls = 0;
   /** See `Update.resets`. */
-  resets: number | undefined = 0;
+  resets = 0;
   /** A reset that the holder could not store, and the updates after it. They are void under the next holder. */
   postponed: Update[] = [];
   readonly #driver: CopyDriver;

@@ -96,6 +96,62 @@ async function serve(options: NodeOptions = {}) {
   return { server, grant, transport, client: () => tab({ credential: "ann" }, { transport }) };
 }
 
+describe("a tab of 0.4.0", () => {
+  type Posted = { method?: string; args?: [{ places?: unknown }[]]; status?: { save: { obstacles?: unknown } } } | null;
+
+  /** Changes what the tabs send, until the returned function is called. */
+  function forge(change: (message: Posted) => void): () => void {
+    const post = Reflect.get(BroadcastChannel.prototype, "postMessage");
+    const spy = vi.spyOn(BroadcastChannel.prototype, "postMessage");
+    spy.mockImplementation(function (this: InstanceType<typeof BroadcastChannel>, message: unknown) {
+      const copy = structuredClone(message) as Posted;
+      change(copy);
+      post.call(this, copy);
+    });
+    onTestFinished(() => spy.mockRestore());
+    return () => spy.mockRestore();
+  }
+
+  it("is refused by the leader, and keeps its write until it leads", async () => {
+    const [leader, old] = [await tab(), await tab()];
+    const stop = forge((message) => {
+      if (message?.method === "write") for (const copy of message.args?.[0] ?? []) delete copy.places;
+    });
+    const written = (await old.open("m", map)).mutate((it) => it.set("a", 1));
+    await expect(Promise.resolve(written)).rejects.toMatchObject({
+      cause: { message: expect.stringMatching(/reload the tabs/) },
+    });
+    expect(leader.notices).toEqual(["VERSION_MISMATCH"]);
+    expect(leader.group("m")?.events ?? 0).toBe(0);
+    stop();
+    await leader.close();
+    const next = await tab();
+    await expect.poll(() => next.group("m")?.events).toBe(1);
+  });
+
+  it("is refused as a leader", async () => {
+    await tab();
+    forge((message) => delete message?.status?.save.obstacles);
+    await expect(tab()).rejects.toMatchObject({ code: "VERSION_MISMATCH", message: expect.stringMatching(/reload/) });
+  });
+
+  it("that takes over gets no write of a newer tab, which stores it when it leads", async () => {
+    const [first, old, newer] = [await tab(), await tab(), await tab()];
+    const replica = await newer.open("m", map);
+    const stop = forge((message) => delete message?.status?.save.obstacles);
+    await first.close();
+    await expect.poll(() => newer.notices).toEqual(["VERSION_MISMATCH"]);
+    const written = replica.mutate((it) => it.set("a", 1));
+    await old.sync();
+    expect(old.group("m")?.events ?? 0).toBe(0);
+    stop();
+    await old.close();
+    await written;
+    const next = await tab();
+    expect(next.group("m")?.events).toBe(1);
+  });
+});
+
 describe("without a network", () => {
   it.each(["leader", "follower"])(
     "a %s's write above the quota blocks no smaller one, and can be deleted",

@@ -7,15 +7,11 @@ const vectorOf = (from: number, to: number, seq = 1): VersionVector =>
     Array.from({ length: to - from }, (_, n) => [parseActor(String(from + n).padStart(32, "0")), seq] as const),
   );
 
-test.each([
-  [true, [300, 1, 2, 300, 3, 300]],
-  [false, [300, 301, 299, 300, 3, 300]],
-])("added, removed and changed entries arrive (the receiver reads changes: %s)", (isAllowed, lengths) => {
+test("added, removed and changed entries arrive", () => {
   const [sender, receiver] = [new VectorChanges(), new VectorChanges()];
-  sender.isAllowed = isAllowed;
   const vectors = [vectorOf(0, 300), vectorOf(0, 301), vectorOf(2, 301), vectorOf(1, 301, 2), vectorOf(0, 3)];
   vectors.push(vectorOf(0, 300));
   const sent = vectors.map((vector) => structuredClone(sender.pack("key", { vector })));
-  expect(sent.map(({ vector }) => vector.length)).toEqual(lengths);
+  expect(sent.map(({ vector }) => vector.length)).toEqual([300, 1, 2, 300, 3, 300]);
   expect(sent.map((value) => receiver.unpack("key", value).vector.toJSON())).toEqual(vectors.map((it) => it.toJSON()));
 });

@@ -3,10 +3,10 @@ import type { Dot } from "@coppice/crdt";
 import { encodeGroupId } from "@coppice/storage";
 import type { WriteSequence } from "../../clients/rebase/write-sequence.ts";
 import type { Groups } from "../../core/directory/group-directory.ts";
-import { Run } from "../../core/events/run.ts";
+import type { Run } from "../../core/events/run.ts";
 import type { Copy } from "./messages.ts";
 
-type Places = NonNullable<Copy["places"]>;
+type Places = Copy["places"];
 
 /** The first write of each run, and each further one that has another place in the tab. */
 export function placesIn(sequence: WriteSequence, key: string, runs: readonly Run[]): Places {
@@ -22,7 +22,7 @@ export function placesIn(sequence: WriteSequence, key: string, runs: readonly Ru
 /** Appends the writes of one call. A tab repeats writes until they are stored, and those keep their places. */
 export function appendWrites(sequence: WriteSequence, groups: Groups, copies: readonly Copy[]): void {
   const writes = copies
-    .flatMap(({ id, runs, places = firstWrites(runs) }) => {
+    .flatMap(({ id, places }) => {
       const key = encodeGroupId(id);
       return places.map(([write, place]) => ({ id, key, write, place }));
     })
@@ -31,8 +31,4 @@ export function appendWrites(sequence: WriteSequence, groups: Groups, copies: re
     const isKnown = sequence.isMarked(group.key, write) || groups.get(group.key)?.vector.covers(write.actor, write.seq);
     if (!isKnown) sequence.wrote(group, write);
   }
-}
-
-function firstWrites(runs: Copy["runs"]): Places {
-  return runs.map((bytes) => Run.decode(bytes)).map(({ actor, firstSeq }) => [{ actor, seq: firstSeq }, 0]);
 }

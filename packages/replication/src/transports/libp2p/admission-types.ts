@@ -73,7 +73,7 @@ export interface AdmittingTransport extends Pick<TransportContext, "readSecret" 
   readonly renewIdentity?: (() => Promise<unknown>) | undefined;
   /** Dials a peer whenever it has no link, for as long as it is admitted. Skips addresses that it cannot use. */
   keep(peer: PeerId, addresses: readonly string[]): void;
-  /** Sends addresses of other peers to `Attachment.heard` of a linked peer. Earlier versions receive nothing. */
+  /** Sends addresses of other peers to `Attachment.heard` of a linked peer. */
   share(link: Link, peers: readonly PeerAddresses[]): void;
   /** Sends less than 256 KiB to `Attachment.received` of a linked peer. */
   send?(link: Link, message: Uint8Array): void;

@@ -6,7 +6,7 @@ const BULK_BYTES_MIN = 1024;
 
 /**
  * Calls back when a connection receives a part of something large, until the stream is closed. yamux reports only whole
- * frames, and a released peer sends frames of 256 KiB. Nothing is reported for a program's own connection.
+ * frames, and a frame may have 256 KiB. Nothing is reported for a program's own connection.
  */
 export function onBulkBytes(connection: Connection, stream: Stream, then: () => void): void {
   const carrier = (connection as { readonly muxer?: { readonly maConn?: MessageStream } }).muxer?.maConn;

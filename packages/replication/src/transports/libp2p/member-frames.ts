@@ -12,8 +12,7 @@
  * | 6 tokens    | a message of `Roll.tokens`                               |
  * | 7 tenant    | a message of `Tenancy.send`                              |
  *
- * A link begins with the whole roll; each later decision follows immediately. Frames with another first byte are ignored,
- * as 3 to 5 are by release 0.2.0, and 6 by releases up to 0.4.0.
+ * A link begins with the whole roll; each later decision follows immediately. Frames with another first byte are ignored.
  */
 import { Reader, Writer } from "@coppice/crdt";
 import type { Link, PeerId } from "../../transport.ts";

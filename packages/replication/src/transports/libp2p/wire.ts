@@ -44,7 +44,7 @@ export function isLinkProtocol(protocol: string): boolean {
   return protocol === PROTOCOL || protocol === PROTOCOL_WITH_MEMBERS;
 }
 
-/** Among the addresses of a HELLO, offers a quiet channel; see keep-alive.ts. Releases skip it, since it is no multiaddr. */
+/** Among the addresses of a HELLO, offers a quiet channel; see keep-alive.ts. It is no multiaddr, so nothing dials it. */
 export const QUIET = "quiet";
 /** An address of a hello that begins so carries `Roll.passes` instead. */
 export const PASSES = "passes ";

@@ -13,7 +13,7 @@ import { FRAME_BYTES_MAX, type Link, type Transport } from "../../transport.ts";
 import { FrameCompressor } from "./frame-compressor.ts";
 import { type WebSocketClientsOptions, webSocketClients } from "./web-socket-clients.ts";
 import { webSocketTransport } from "./web-socket-transport.ts";
-import { COMPRESSED, PROTOCOL, createChallenge } from "./wire.ts";
+import { COMPRESSED, createChallenge } from "./wire.ts";
 
 const INCARNATION = "00000000000000aa";
 const TEXT = new TextEncoder().encode("a line that repeats\n".repeat(2000));
@@ -23,8 +23,7 @@ async function start(transport: Transport): Promise<TestPeer> {
   return await new TestPeer(transport, new Map(), INCARNATION).start();
 }
 
-/** `offer` replaces the subprotocols that clients offer. */
-async function serve(options: WebSocketClientsOptions = {}, offer?: string) {
+async function serve(options: WebSocketClientsOptions = {}) {
   const clients = webSocketClients(options);
   const sockets: Socket[] = [];
   const server = createServer().on("connection", (socket) => sockets.push(socket));
@@ -32,7 +31,6 @@ async function serve(options: WebSocketClientsOptions = {}, offer?: string) {
   await once(server.listen(0, "127.0.0.1"), "listening");
   const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   server.on("upgrade", (request, socket, head) => {
-    if (offer !== undefined) request.headers["sec-websocket-protocol"] = offer;
     clients.upgrade(request, socket, head, { hosts: [host] });
   });
   return { node: await start(clients), url: `ws://${host}/`, sockets };
@@ -46,9 +44,8 @@ async function linkOf(node: TestPeer, client: TestPeer): Promise<Link> {
 test.for([
   { what: "are compressed", options: {}, isCompressed: true },
   { what: "are not compressed with compression: false", options: { compression: false }, isCompressed: false },
-  { what: "are not compressed for a released client", options: {}, offer: PROTOCOL, isCompressed: false },
-])("large frames to a client $what, and keep their order", async ({ options, offer, isCompressed }) => {
-  const { node, url, sockets } = await serve(options, offer);
+])("large frames to a client $what, and keep their order", async ({ options, isCompressed }) => {
+  const { node, url, sockets } = await serve(options);
   const client = await start(webSocketTransport([url]));
   const link = await linkOf(node, client);
   const frames = [Uint8Array.of(1), TEXT, TEXT, Uint8Array.of(122), new Uint8Array(randomBytes(2000))];

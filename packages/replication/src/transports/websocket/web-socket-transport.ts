@@ -132,7 +132,8 @@ class WebSocketTransport implements Transport {
     attempt.link.catch((error: Error) => {
       if (this.#attempt !== attempt) return;
       this.#dialLater();
-      if (this.#urls.has(url)) this.#notice("DIAL_FAILED", error.message);
+      const isOld = error instanceof ReplicationError && error.code === "VERSION_MISMATCH";
+      if (this.#urls.has(url)) this.#notice(isOld ? error.code : "DIAL_FAILED", error.message);
     });
     return attempt;
   }

@@ -17,11 +17,11 @@ import { CERT, KEY } from "../server/tls.test-support.ts";
 test("a link needs no token, but an allowed origin and host, and its subprotocol", async () => {
   const clients = webSocketClients();
   const { gateway, call, node } = await serve({ clients, allowOrigins: ["http://localhost:5173"] }, { clients });
-  const dial = (headers: Record<string, string>, protocols = ["coppice.link.1"]): WebSocket =>
+  const dial = (headers: Record<string, string>, protocols = ["coppice.link.3"]): WebSocket =>
     new WebSocket(`${gateway.url}/v1/link`, protocols, { headers });
   await expect(once(dial({ origin: "http://localhost:5174" }), "open")).rejects.toThrow("403");
   await expect(once(dial({ host: "other.example" }), "open")).rejects.toThrow("421");
-  expect(String(await once(dial({}, []), "close"))).toBe("4403,offer the subprotocol coppice.link.1");
+  expect(String(await once(dial({}, []), "close"))).toBe("4403,offer the subprotocol coppice.link.3");
   expect((await call("GET", "/v1/link")).body).toMatchObject({ detail: expect.stringContaining("is a WebSocket") });
   const socket = dial({ origin: "http://localhost:5173" });
   expect(String(await once(socket, "message"))).toContain(node.id);

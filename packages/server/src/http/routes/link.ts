@@ -11,7 +11,7 @@ export function linkRoutes(app: FastifyInstance, clients: WebSocketClients, host
       // The credential comes over the link, where it can be renewed.
       config: { needs: "nothing", isSocket: true },
       schema: {
-        summary: "A WebSocket (coppice.link.1) for the node of a user: see webSocketTransport",
+        summary: "A WebSocket (coppice.link.3) for the node of a user: see webSocketTransport",
         tags: ["node"],
         response: { 101: { type: "null", description: "Switching Protocols" } },
       },

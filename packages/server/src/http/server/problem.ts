@@ -42,6 +42,7 @@ const STATUS: { readonly [code: string]: number | undefined } = {
   CORRUPT: 500,
   DIAL_FAILED: 502,
   RELAY_LIMITED: 502,
+  VERSION_MISMATCH: 502,
   RESTORE_PENDING: 503,
   EXISTS: 409,
   FORBIDDEN: 403,

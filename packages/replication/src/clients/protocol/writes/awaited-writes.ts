@@ -50,7 +50,7 @@ export class AwaitedWrites implements WaitRules {
       if (this.#followsDeletion(group, waiting)) {
         if (group.isCompared) this.#confirm(group, waiting);
       } else if (waiting.epoch < group.epoch) {
-        const isSole = this.#core.peers.of(group).some(({ features }) => features.has("sole"));
+        const isSole = this.#core.peers.of(group).some((server) => server.isSole);
         this.#acknowledgements.followEpoch(group, waiting, "FORBIDDEN", isSole);
       }
     }

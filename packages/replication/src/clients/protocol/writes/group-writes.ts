@@ -58,7 +58,7 @@ export interface Sent {
    * missing may have sent everything.
    */
   readonly actors: Map<Actor, { sent: number; elsewhere: number }>;
-  /** The last event that was sent to a server without the feature `sole`. A fleet's server of 0.2.0 may store it at any time. */
+  /** The last event that was sent to a server that is not sole. Another member may hold it. */
   readonly unfenced: Map<Actor, number>;
   /** The link on which the group was last sent. */
   recipient?: Link;

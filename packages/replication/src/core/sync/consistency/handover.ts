@@ -24,7 +24,7 @@ interface Question {
 }
 
 /**
- * The question is an ordinary request, which every release answers with the version vector that it has committed. A peer that
+ * The question is an ordinary request, which a peer answers with the version vector that it has committed. A peer that
  * lacks something also sees that from the question, and fetches it. Neither side loads a group that is equal.
  */
 export class Handover {

@@ -108,7 +108,7 @@ export class AwaitedRestores {
     return this.#arrivedAt === 0 ? undefined : [this.#arriving, this.#pauseFrom()];
   }
 
-  /** Takes the report of a tab's holder. A holder of a release has none. */
+  /** Takes the report of a tab's holder. The holder of a client has none. */
   follow(arrival: Arrival | undefined): void {
     if (arrival !== undefined) [this.#arriving, this.#arrivedAt] = arrival;
   }

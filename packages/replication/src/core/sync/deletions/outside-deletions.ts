@@ -94,7 +94,7 @@ export class OutsideDeletions {
 
   /**
    * A new device is about to join others with a code. It withdraws its deletions unasked, because its first peer may be unable to
-   * object: that peer may be behind, or of an earlier release.
+   * object: that peer may be behind.
    */
   joining(): void {
     const { core, table } = this.#role;
@@ -116,7 +116,7 @@ export class OutsideDeletions {
     this.#isSaved = cause !== undefined;
   }
 
-  /** Call it with each hello, and so before any message about a group. Released members skip what it sends. */
+  /** Call it with each hello, and so before any message about a group. */
   greeted(peer: Peer): void {
     if (this.#save === undefined) return;
     if (!this.#membership.known.ids.has(peer.id)) this.#strangers.add(peer);

@@ -2,7 +2,7 @@
 import { bytesToHex, encodeJson, randomBytes } from "../../../basics/bytes.ts";
 import type { RollEntry } from "../admission-types.ts";
 
-/** Releases up to 0.2.0 pass on only the fields of `RollEntry`. */
+/** A stored entry of release 0.2.0 or earlier has only the fields of `RollEntry`. */
 export interface Entry extends RollEntry {
   /** The member that paired with the peer. */
   readonly inviter?: string | undefined;
@@ -65,7 +65,7 @@ export function laterName(one: Name, other: Name): Name {
   return { label, renames };
 }
 
-/** The higher `at` wins, then a removal, then a ban, which older nodes pass on as a plain removal. */
+/** The higher `at` wins, then a removal, then a ban. */
 export function compare(one: RollEntry, other: RollEntry): number {
   const rank = ({ isRemoved, isBanned }: RollEntry): number => (isBanned === true ? 2 : Number(isRemoved));
   return one.at - other.at || rank(one) - rank(other);

@@ -19,7 +19,7 @@ export interface Greeting {
   readonly asksWhy?: boolean;
   /** The host refuses the device because of a removal. The roll is then empty. */
   readonly isRemoved?: boolean;
-  /** The `at` of that removal, if it is a ban. Releases up to 0.4.0 omit it. */
+  /** The `at` of that removal, if it is a ban. */
   readonly bannedAt?: number | undefined;
 }
 
