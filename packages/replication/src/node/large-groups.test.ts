@@ -87,8 +87,8 @@ test("requests that are repeated while a state is encoded do not bring it again"
   ghost.say(request, request);
   await expect.poll(() => ghost.heard("vector").filter(({ intent }) => intent === "answer")).toHaveLength(2);
   expect(ghost.heard("state")).toHaveLength(1);
-  // As if that one was lost.
-  ghost.say(request);
+  // As if that one was lost. The hello answers the fence behind it.
+  ghost.say({ kind: "hello", protocol: 1, heard: true, domains: undefined }, request);
   await expect.poll(() => ghost.heard("state")).toHaveLength(2);
   await ghost.leave();
 });

@@ -1,7 +1,7 @@
 import { type Actor, type AnyCrdtType, gCounter, lwwMap, lwwRegister, orMap, struct } from "@coppice/crdt";
 import { type GroupId, type GroupStorage, encodeGroupId } from "@coppice/storage";
 import { expect } from "vitest";
-import { packFrames, unpackFrame } from "../core/wire/frames.ts";
+import { Reassembly, packFrames, unpackFrame } from "../core/wire/frames.ts";
 import { GroupTransaction } from "../core/events/group-transaction.ts";
 import { decodeAnyMessage, encodeAnyMessage } from "../core/wire/member-codec.ts";
 import { type Message, PROTOCOL_VERSION } from "../core/wire/messages.ts";
@@ -122,6 +122,7 @@ export class Ghost {
   readonly #transport: Transport;
   readonly #links: Link[] = [];
   readonly #heard: Message[] = [];
+  readonly #reassembly = new Reassembly(2 ** 26);
   #fragments = 0;
 
   constructor(grove: Grove, name: string) {
@@ -139,7 +140,7 @@ export class Ghost {
         linkUp: (link) => void this.#links.push(link),
         linkDown: nothing,
         frame: (_link, bytes) => {
-          this.#heard.push(...unpackFrame(bytes).flatMap((message) => decodeAnyMessage(message) ?? []));
+          for (const message of unpackFrame(bytes)) this.#hear(message);
         },
         drained: nothing,
         notice: nothing,
@@ -149,7 +150,14 @@ export class Ghost {
     this.say({ kind: "hello", protocol: PROTOCOL_VERSION, heard: true, domains: undefined });
   }
 
-  /** The messages of a kind that it got; those that were too long for one frame are left out. */
+  #hear(bytes: Uint8Array | undefined): void {
+    const message = bytes && decodeAnyMessage(bytes);
+    if (message === undefined) return;
+    this.#heard.push(message);
+    if (message.kind === "fragment") this.#hear(this.#reassembly.add(message));
+  }
+
+  /** The messages of a kind that it got. */
   heard<Kind extends Message["kind"]>(kind: Kind): Extract<Message, { kind: Kind }>[] {
     return this.#heard.filter((message): message is Extract<Message, { kind: Kind }> => message.kind === kind);
   }

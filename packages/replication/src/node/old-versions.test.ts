@@ -88,7 +88,7 @@ test.each(OLD)("a client of %s is refused, and its write arrives after its upgra
   expect([refusals(app), server.group(NOTE), await ann.superseded()]).toEqual([[REMEDY], undefined, []]);
   upgrade();
   app.network.reset("ann", "server-clients");
-  await expect.poll(() => server.group(NOTE)?.events).toBe(1);
+  await expect.poll(() => clock.advance(1000).then(() => server.group(NOTE)?.events)).toBe(1);
 });
 
 test("a client refuses a server of 0.4.0, and its write arrives after the upgrade", async () => {
@@ -103,5 +103,5 @@ test("a client refuses a server of 0.4.0, and its write arrives after the upgrad
   expect([refusals(app), server.group(NOTE)?.events ?? 0, ann.peers()]).toEqual([[REMEDY], 0, []]);
   upgrade();
   app.network.reset("ann", "server-clients");
-  await expect.poll(() => server.group(NOTE)?.events).toBe(1);
+  await expect.poll(() => clock.advance(1000).then(() => server.group(NOTE)?.events)).toBe(1);
 });

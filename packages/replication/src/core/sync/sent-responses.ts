@@ -30,7 +30,7 @@ interface SentResponsesEnvironment {
 /**
  * Prevents a large response from being sent twice. On a slow link a peer repeats its request before the response has
  * arrived. Each large response is therefore followed by a fence: a hello that asks for the peer's hello, which every
- * release answers. A hello passes no other message, so a request that precedes this reply was sent before the response arrived.
+ * peer answers. A hello passes no other message, so a request that precedes this reply was sent before the response arrived.
  */
 export class SentResponses {
   readonly #environment: SentResponsesEnvironment;

@@ -32,7 +32,7 @@ export class ServerDialler {
       if (event === "join" || this.#addresses.size < 2 || this.#server !== undefined) return;
       this.#last = this.#last.then(() => driver.transport().disconnect(peer)).catch(() => {});
       // All servers may be too old, so a refusal gets the longest pause.
-      this.#dialLater(driver.lastRefused === peer ? RETRIES_MAX : 0);
+      this.#dialLater(driver.isRefusing ? RETRIES_MAX : 0);
     });
   }
 
