@@ -124,7 +124,7 @@ test("nobody who is not admitted is listened to, and nothing that is no message"
   expect(roll.told).toEqual([{ roll: [], members: ["12D3KooWx"] }]);
   for (const bytes of [
     [0, 0, 0, 2, 9, 9],
-    [0, 0, 0, 3, 0, 0, 0],
+    [0, 0, 0, 4, 0, 0, 0, 0],
     [255, 255, 255, 255, 0],
   ]) {
     expect(await introduce(Uint8Array.from(bytes))).toBe("ended");
