@@ -33,6 +33,7 @@ export { forgetFeed } from "#fleet";
 export { type Files, filesOf } from "./roles/tabs/tab-files.ts";
 export { type UploadState, UploadWatch, pollSaveState } from "./node/files/upload-watch.ts";
 export { type SpaceRecord, readSpaceRecords } from "./extensions/spaces/records.ts";
+export { checkNames } from "./basics/option-checks.ts";
 export { checkFunction } from "./error.ts";
 export { resealGroups } from "./extensions/keys/reseal.ts";
 export { KeyStore } from "./extensions/keys/key-store.ts";

@@ -1,5 +1,6 @@
 // The rows that `replaceAll` has read aside, and the transaction that makes a table hold them and no others.
 import { isEqualValue } from "@coppice/crdt";
+import type { MutateOptions } from "@coppice/replication";
 import { internalsOf } from "@coppice/replication/internal";
 import { copyOf } from "../copy-of.ts";
 import { rowKeyText } from "../order/row-key.ts";
@@ -59,7 +60,7 @@ export class Replacement {
   }
 
   /** @param load of the rows that were added without one */
-  commit(author: Author, load: LoadMark | undefined): TableWrite<void> {
+  commit(author: Author, load: LoadMark | undefined, options: MutateOptions | undefined): TableWrite<void> {
     const store = this.#store;
     const { rows: table, definition } = store;
     const planned = this.#plan();
@@ -102,7 +103,7 @@ export class Replacement {
         spares: this.#leniency?.maySpare() || undefined,
         deletions: isWhole ? internals.deletionsIn(definition.name) : [],
       };
-    });
+    }, options);
   }
 
   #planRow(input: AnyRow, part: RowPart | undefined, find: FindStored): RowWrite {

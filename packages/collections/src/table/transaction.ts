@@ -1,6 +1,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { Acknowledged, type MutateOptions, type BaseNode, OpenWrite } from "@coppice/replication";
-import { internalsOf } from "@coppice/replication/internal";
+import { checkNames, internalsOf } from "@coppice/replication/internal";
+import type { BulkAck } from "./bulk-ack.ts";
 import type { TableDefinition } from "./definition.ts";
 import { type RestoreWait, afterRestore, checkTogether } from "./pending-restore.ts";
 import type { AnyRow } from "./table-index.ts";
@@ -112,6 +113,10 @@ class Transaction {
     if (relied !== undefined && this.#options?.ack !== "memory") internalsOf(relied.node).checkStorage();
     await (this.#parts.length > 1 ? this.#surviving() : Promise.all(this.#acknowledged));
   };
+
+  /** Waits for the default acknowledgement of its events, which involves no peer. */
+  readonly acknowledgeLocally = (): Promise<unknown> =>
+    Promise.all(Array.from(this.#groups.keys(), async (group) => await group.unchanged()()));
 
   /** A deletion may overtake the confirmation of a part. The other parts then tell whether the transaction has counted. */
   async #surviving(): Promise<void> {
@@ -358,17 +363,22 @@ export function writeRows(
  */
 export function transact<Result>(fn: () => TableWrite<Result> | Result, options?: MutateOptions): TableWrite<Result> {
   if (typeof fn !== "function") throw new TypeError(`transact takes a function, not ${typeof fn}`);
+  // The groups check the values. A nested or empty transaction gives its options to no group.
+  if (options !== undefined) checkNames("transact", options, { ack: true, timeoutMs: true, signal: true });
   return run(fn, options, true, true);
 }
 
 /** A transaction of a bulk operation: a server accepts or refuses the writes to each group separately. */
-export function transactByGroup<Result>(fn: () => TableWrite<Result> | Result): TableWrite<Result> {
-  return run(fn, undefined, false);
+export function transactByGroup<Result>(
+  fn: () => TableWrite<Result> | Result,
+  options?: MutateOptions,
+): TableWrite<Result> {
+  return run(fn, options, false);
 }
 
 /** A bulk operation that a server accepts whole or not at all. Its undo restores the deleted rows in any case. */
-export function transactWhole(fn: () => Replacing): TableWrite<void> {
-  return run(() => void ((current as Transaction).replacing = fn()), undefined, true);
+export function transactWhole(fn: () => Replacing, options: MutateOptions | undefined): TableWrite<void> {
+  return run(() => void ((current as Transaction).replacing = fn()), options, true);
 }
 
 function run<Result>(
@@ -397,24 +407,29 @@ function run<Result>(
 
 /**
  * Writes items in one transaction, or on a client in as many as it takes to keep each event small enough to be sent. If
- * `write` returns a function, the transaction ends there, and the function is called before the next one.
+ * `write` returns a function, the transaction ends there, and the function is called before the next one. The caller must
+ * await `ack.reached()` after its last batch.
  */
 export async function transactEach<Item>(
   items: readonly Item[],
   write: (item: Item) => unknown,
   wait: RestoreWait,
+  ack: BulkAck,
 ): Promise<void> {
   const isNested = current !== undefined;
-  const writes: TableWrite<void>[] = [];
+  const writes: TableWrite<unknown>[] = [];
   for (let done = 0; done < items.length;) {
     let after: unknown;
     await afterRestore(wait, () => {
       let next = done;
-      const written = transactByGroup(() => {
+      const whole = transactByGroup(() => {
         do after = write(items[next++] as Item);
         while (next < items.length && typeof after !== "function" && (isNested || current?.isLarge !== true));
-      });
+        return (current as Transaction).acknowledgeLocally;
+      }, ack.options);
       done = next;
+      // A batch still waits for the storage, so that unsaved batches do not accumulate.
+      const written = ack.defers(whole) ? new TransactedWrite(undefined, whole.result) : whole;
       return typeof after === "function" ? writes.push(written) : written;
     });
     if (typeof after === "function") after();
