@@ -24,7 +24,7 @@ import { connectPage, sharedTabs } from "coppice/tabs";
 import * as testing from "coppice/testing";
 import { webSocketTransport } from "coppice/websocket";
 import { YjsProvider, yjsDoc } from "coppice/yjs";
-import { afterAll, afterEach, expect, test, vi } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { Doc } from "yjs";
 
 const { createNode, gCounter, memoryStorage } = coppice;
@@ -52,18 +52,28 @@ let spaceOptions = {};
 const spaces = await openSpaces(devices, () => spaceOptions);
 
 afterAll(() => Promise.all([node.close(), device.close()]));
-afterEach(() => void vi.restoreAllMocks());
 
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 const first = (items: AsyncIterable<unknown>): unknown => items[Symbol.asyncIterator]().next();
 const gateway = async (options: object): Promise<void> =>
   await (await http.startGateway({ node, types: [], tokens, ...options })).close();
 
+const firstVersion = coppice.schemaMap({ version: 1, fields: {} } as never);
+
+function withUndo(target: object, use: (manager: ReturnType<typeof coppice.createUndoManager>) => unknown): unknown {
+  const manager = coppice.createUndoManager(target as typeof views);
+  try {
+    return use(manager);
+  } finally {
+    manager.close();
+  }
+}
+
 /** By the exported type of the options, and what takes them. `odd` has one unknown name. */
 type Calls = Record<string, (odd: never) => unknown>;
 const plus = (odd: object, known: object): never => ({ ...known, ...odd }) as never;
 
-const THROWING: Calls = {
+const CALLS: Calls = {
   "NodeOptions createNode": (odd) => createNode(odd),
   "UseClientOptions useClient": (odd) => useClient(() => undefined, [], odd),
   "UseAttachmentOptions useAttachment": (odd) => useAttachment(files, ref, odd),
@@ -175,16 +185,7 @@ const THROWING: Calls = {
   "HttpListOptions list": (odd) => client.list(odd),
   "LiveMapOptions liveMap": (odd) => client.liveMap("a", odd),
   "HttpClientOptions createHttpClient": (odd) => createHttpClient(odd),
-};
-
-/** These ignored unknown names in a release. */
-const WARNING: Calls = {
-  "YjsOptions yjsDoc": (odd) => [
-    yjsDoc({}, odd),
-    yjsDoc({}, odd),
-    yjsDoc({}, null as never),
-    yjsDoc({}, "ab" as never),
-  ],
+  "YjsOptions yjsDoc": (odd) => yjsDoc({}, odd),
   "- ack of mutate": (odd) => void views.mutate(() => {}, { ack: plus(odd, { replicas: 1 }) }),
   "- ack of transact": (odd) => void collections.transact(() => table.delete(0), { ack: plus(odd, { replicas: 1 }) }),
   "MemoryFaults createMemoryNetwork": (odd) => coppice.createMemoryNetwork({ faults: odd }),
@@ -205,78 +206,73 @@ const WARNING: Calls = {
   "ClientGatewayOptions startGateway": (odd) =>
     gateway(plus(odd, { tokens: undefined, clients: http.webSocketClients() })),
   "HttpLimits startGateway": (odd) => gateway({ limits: odd }),
-  "TlsOptions startGateway": (odd) => gateway({ tls: odd }).catch(() => {}),
+  "TlsOptions startGateway": (odd) => gateway({ tls: odd }),
   "GatewayDomain startGateway": (odd) => gateway({ domains: [plus(odd, { name: "a" })] }),
   "View startGateway": (odd) => gateway({ views: [plus(odd, view)] }),
-  "HttpReadOptions read": (odd) => client.read("a", plus(odd, aborted)).catch(() => {}),
-  "HttpWriteOptions write": (odd) => client.write("a", { operations: [] }, plus(odd, aborted)).catch(() => {}),
+  "HttpReadOptions read": (odd) => client.read("a", plus(odd, aborted)),
+  "HttpWriteOptions write": (odd) => client.write("a", { operations: [] }, plus(odd, aborted)),
   "CrdtSuiteOptions crdtSuite": (odd) => testing.crdtSuite(plus(odd, { ...suite, type: gCounter, operations: [] })),
   "BackendSuiteOptions backendSuite": (odd) => testing.backendSuite(plus(odd, suite)),
+  "MutateOptions empty transact": (odd) => collections.transact(() => {}, odd),
+  "MutateOptions undo": (odd) => withUndo(views, (manager) => manager.undo(odd)),
+  "MutateOptions redo": (odd) => withUndo(views, (manager) => manager.redo(odd)),
+  "MutateOptions table undo": (odd) => withUndo(table, (manager) => manager.undo(odd)),
+  "MutateOptions table redo": (odd) => withUndo(table, (manager) => manager.redo(odd)),
+  "- ack of putAll": (odd) => table.putAll([], { ack: plus(odd, { replicas: 1 }) }),
+  "SignalOptions find": (odd) => node.find("views", odd),
+  "PresenceOptions clear": (odd) => views.presence.clear(odd),
+  "- first": (odd) => table.first(odd),
+  "- query": (odd) => table.query(odd),
+  "- deleteAll": (odd) => table.deleteAll(odd),
+  "- keys": (odd) => first(map.keys(odd)),
+  "- values": (odd) => first(map.values(odd)),
+  "- clear": (odd) => map.clear(odd),
+  "- range of exportRows": (odd) => collections.exportRows(table, new WritableStream(), { format: "csv", range: odd }),
+  "- migration of schemaMap": (odd) =>
+    coppice.schemaMap({
+      version: 2,
+      fields: {},
+      migration: plus(odd, { from: firstVersion, read: () => ({}) }),
+    } as never),
+  "- a target of openStorage": (odd) => openStorage(plus(odd, { scheme: "level", location: "unused" })),
+  "- listNotes": (odd) => first(store.listNotes?.(plus(odd, { prefix: "" })) ?? nothing()),
+  "- commit": (odd) => store.commit({}, odd),
+  "- request of write": (odd) => client.write("a", plus(odd, { operations: [] }), aborted),
+  "- read with a result": (odd) => client.read("a", plus(odd, { digest: "a", ...aborted })),
   "TransportSuiteOptions transportSuite": (odd) => testing.transportSuite(plus(odd, suite)),
 };
 
-test.each(Object.entries(THROWING))("%s throws for an unknown name", async (_name, call) => {
+test.each(Object.entries(CALLS))("%s throws for an unknown name", async (_name, call) => {
   await expect(async () => await call({ zzqq: 1 } as never)).rejects.toThrow("zzqq");
 });
 
-test.each(Object.entries(WARNING))("%s warns of an unknown name, and still works", async (name, call) => {
-  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-  const unknown = `zz${name.replaceAll(/\W/g, "")}`;
-  await call({ [unknown]: 1 } as never);
-  expect(warn.mock.calls).toEqual([[expect.stringContaining(`has no option ${unknown}`)]]);
-});
-
-test("a warning names the likely option, and is printed once", async () => {
-  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-  await table.putAll([], { onProgres() {} } as never);
-  await table.putAll([], { onProgres() {} } as never);
-  expect(warn.mock.calls).toEqual([[expect.stringContaining("no option onProgres; did you mean onProgress?")]]);
-});
-
 test.each<[string, string, () => unknown]>([
+  ["onProgres", "onProgress", () => table.putAll([], { onProgres() {} } as never)],
+  ["ifmatch", "ifMatch", () => client.write("a", { operations: [] }, { ifmatch: "a" } as never)],
   ["domain", "domains", () => tokens.create({ scope: "write", domain: ["a"] } as never)],
-  ["expiresIn", "expiresAt", () => tokens.create({ scope: "write", expiresIn: 60 } as never)],
-  ["colums", "columns", () => collections.exportRows(table, new WritableStream(), { colums: ["id"] } as never)],
   ["ranges", "range", () => collections.exportRows(table, new WritableStream(), { ranges: { eq: 1 } } as never)],
-  ["adminGroup", "adminGroups", () => gateway({ adminGroup: ["rights"] })],
-  ["tsl", "tls", () => gateway({ tsl: {} })],
-  ["ssl", "tls", () => gateway({ ssl: {} })],
-  ["HTTPS", "tls", () => gateway({ HTTPS: true })],
-  ["cert", "tls", () => gateway({ cert: "text", key: "text" })],
-  ["role", "permission", () => gateway({ views: [{ ...view, role: "admin" }] })],
-  ["requiredScope", "permission", () => gateway({ views: [{ ...view, requiredScope: "write" }] })],
-  ["permissions", "permission", () => gateway({ views: [{ ...view, permissions: ["admin"] }] })],
-  ["scopes", "scope", () => gateway({ views: [{ ...view, scopes: "session" }] })],
-  ["expiresInSeconds", "expiresAt", () => tokens.create({ scope: "write", expiresInSeconds: 60 } as never)],
-  ["omit", "columns", () => collections.exportRows(table, new WritableStream(), { omit: ["id"] } as never)],
-  ["ttl", "expiresAt", () => tokens.create({ scope: "write", ttl: 60 } as never)],
-  ["allowedDomains", "domains", () => tokens.create({ scope: "write", allowedDomains: [] } as never)],
-  ["fields", "columns", () => collections.exportRows(table, new WritableStream(), { fields: ["id"] } as never)],
-  ["where", "range", () => collections.exportRows(table, new WritableStream(), { where: { id: 1 } } as never)],
+  ["TLS", "tls", () => gateway({ TLS: {} })],
   ["permissions", "permission", () => gateway({ views: [{ ...view, permissions: "admin" }] })],
-])("%s for %s throws, since ignoring it would expose data", async (given, meant, call) => {
+])("the error for %s suggests %s", async (given, meant, call) => {
   await expect(call()).rejects.toThrow(`no option ${given}; did you mean ${meant}?`);
 });
 
-test("a near miss only warns if it requests no protection, or the right option is there too", async () => {
-  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-  await gateway({ ssl: false });
-  await tokens.create({ scope: "read", expiresAt: Date.now() + 60_000, maxAge: 60 } as never);
-  expect(warn.mock.calls.flat()).toEqual([
-    expect.stringContaining("no option ssl; did you mean tls?"),
-    expect.stringContaining("no option maxAge; did you mean expiresAt?"),
-  ]);
+test("a call with an unknown name changes nothing", async () => {
+  await table.put({ id: 7 });
+  await expect(table.replaceAll([], { range: { eq: 1 } } as never)).rejects.toThrow("no option range");
+  const options = { format: "jsonl", replace: true, dryRun: true } as never;
+  await expect(collections.importRows(table, new Blob(['{"id":8}']), options)).rejects.toThrow("no option dryRun");
+  expect(() => collections.transact(() => table.delete(7), { ack: { replicas: 1, sync: true } } as never)).toThrow(
+    "sync",
+  );
+  expect([table.has(7), table.has(8)]).toEqual([true, false]);
 });
 
-test("a string in place of options is still ignored", async () => {
-  await expect(table.synced("now" as never)).resolves.toBeUndefined();
-});
-
-test("a view keeps properties of its own that resemble an option", async () => {
-  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-  await gateway({ views: [{ ...view, precision: 2, score: () => 1, slope: "steep", author: "ann" }] });
-  expect(warn).toHaveBeenCalledTimes(4);
-  expect(warn.mock.calls.join()).not.toContain("did you mean");
+test("what is no object of options throws", async () => {
+  await expect(table.synced("now" as never)).rejects.toThrow("must be an object");
+  expect(() => yjsDoc({}, 0 as never)).toThrow("must be an object");
+  await expect(table.synced(aborted.signal as never)).rejects.toThrow("takes a signal as");
+  await expect(node.sync({ signal: new AbortController() } as never)).rejects.toThrow("takes a signal as");
 });
 
 test("every exported type of options has a case", () => {
@@ -303,7 +299,7 @@ test("every exported type of options has a case", () => {
     "ForbiddenOptions",
     // The client passes these to its `fetch`.
     "FetchOptions",
-    ...Object.keys({ ...THROWING, ...WARNING }).map((key) => key.split(" ")[0]),
+    ...Object.keys(CALLS).map((key) => key.split(" ")[0]),
   ];
   expect(exported).toContain("NodeOptions");
   expect(exported.filter((name) => !covered.includes(name))).toEqual([]);

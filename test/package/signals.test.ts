@@ -2,7 +2,7 @@
 import { getEventListeners } from "node:events";
 import * as coppice from "coppice";
 import * as collections from "coppice/collections";
-import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 
 const { gCounter, memoryStorage } = coppice;
 const network = coppice.createMemoryNetwork();
@@ -61,16 +61,12 @@ describe.each(Object.entries(nodes))("%s", async (name, [node, address]) => {
   });
 });
 
-test("a controller or a bare signal causes one warning, and the call works as it did", async () => {
-  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
+test("a controller or a bare signal is refused", async () => {
   const [[node], controller] = [nodes.alone, new AbortController()];
-  const views = await node.open("views", gCounter, { signal: controller as never });
-  await views.synced(controller.signal as never);
-  await views.synced(controller.signal as never);
-  expect(warn.mock.calls.flat()).toEqual(
-    ["open", "synced"].map((call) => `coppice: ${call} takes a signal as { signal: controller.signal }`),
-  );
+  const refusal = (call: string): string => `${call} takes a signal as { signal: controller.signal }`;
+  await expect(node.open("views", gCounter, { signal: controller as never })).rejects.toThrow(refusal("open"));
+  const views = await node.open("views", gCounter);
+  await expect(views.synced(controller.signal as never)).rejects.toThrow(refusal("synced"));
 });
 
 test("a client that asks for a majority is not advised to set an option that it lacks", async () => {

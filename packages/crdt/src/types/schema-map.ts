@@ -1,3 +1,4 @@
+import { checkNames } from "../option-names.ts";
 import { Cursor } from "../kernel/cursor.ts";
 import type { AnyNestableType, NestableType } from "../kernel/kernel-type.ts";
 import { KIND_MAP } from "../kernel/kinds.ts";
@@ -97,12 +98,6 @@ const OPTIONS: Readonly<Record<keyof SchemaMapOptions<SchemaFields, AnyNestableT
   migration: true,
 };
 
-function checkOptions(options: object): void {
-  const stray = Object.keys(options).find((name) => !Object.hasOwn(OPTIONS, name));
-  if (stray === undefined) return;
-  throw new TypeError(`schemaMap has no option ${stray}; there are ${Object.keys(OPTIONS).join(", ")}`);
-}
-
 function fieldTypes(fields: SchemaFields): Record<string, AnyNestableType> {
   checkFields(fields);
   const types: Record<string, AnyNestableType> = {};
@@ -142,8 +137,9 @@ function checkVersions(
 export function schemaMap<const Fields extends SchemaFields, Previous extends AnyNestableType = AnyNestableType>(
   options: SchemaMapOptions<Fields, Previous>,
 ): SchemaMap<Fields> {
-  checkOptions(options);
+  checkNames("schemaMap", options, Object.keys(OPTIONS));
   const { migration } = options;
+  if (migration !== undefined) checkNames("a migration", migration, ["from", "read"]);
   const own = checkVersions(options, (migration?.from as { readonly version?: unknown } | undefined)?.version);
   const types = fieldTypes(options.fields);
   const { nesting } = struct(types);

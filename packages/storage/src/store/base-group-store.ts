@@ -265,7 +265,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     }
   }
 
-  async *listNotes({ prefix, id }: { prefix: string; id?: GroupId }): AsyncGenerator<readonly GroupNote[]> {
+  async *listNotes(options: { prefix: string; id?: GroupId }): AsyncGenerator<readonly GroupNote[]> {
+    checkOptions("listNotes", options, ["prefix", "id"]);
+    const { prefix, id } = options;
     this.checkOpen();
     for await (const page of this.backend.scan({ prefix: noteKey(id, prefix) }))
       yield page.flatMap(({ key, value }) => orDamaged(() => decodeNote(value, key)) ?? []);

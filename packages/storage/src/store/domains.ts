@@ -341,6 +341,7 @@ export class Domains implements GroupStorage {
   }
 
   async *listNotes(options: { prefix: string; id?: GroupId }): AsyncGenerator<readonly GroupNote[]> {
+    checkOptions("listNotes", options, ["prefix", "id"]);
     this.#checkOpen();
     for (const { adapter } of this.#configsOf(options.id)) {
       const store = await this.#route(this.#configOf(adapter));

@@ -1,5 +1,5 @@
 // The scans that are under way in one store, and the limit on their memory.
-import { warnOnce } from "../../option-names.ts";
+import { warnOnce } from "../../warn-once.ts";
 import type { PackedCommit } from "../pack-commit.ts";
 import type { GroupContents, MomentOptions } from "../storage-types.ts";
 import { type MomentEnvironment, MomentScan } from "./moment-scan.ts";
