@@ -18,9 +18,6 @@ const TEXT = '{\r\n  "allowOrigin": ["http://bücher.example"]\r\n}\r\n';
 test.each([
   ["UTF-8", Buffer.from(TEXT)],
   ["UTF-8 with a mark", Buffer.from(`\ufeff${TEXT}`)],
-  ["UTF-16 with a mark", Buffer.from(`\ufeff${TEXT}`, "utf16le")],
-  ["UTF-16 without one", Buffer.from(TEXT, "utf16le")],
-  ["UTF-16, the other way round", Buffer.from(`\ufeff${TEXT}`, "utf16le").swap16()],
 ])("reads a file in %s", async (_name, bytes) => {
   const path = await saved(bytes);
   expect(await readTextFile(path)).toBe(TEXT);
@@ -29,7 +26,8 @@ test.each([
 
 test("names a file that is no text, in another encoding, or missing", async () => {
   const path = await saved(Buffer.from(TEXT, "latin1"));
-  await expect(readSettingsFile(path)).rejects.toThrow(`the configuration file ${path} is not text in UTF-8 or UTF-16`);
+  await expect(readSettingsFile(path)).rejects.toThrow(`the configuration file ${path} is not text in UTF-8`);
+  await expect(readTextFile(await saved(Buffer.from(`\ufeff${TEXT}`, "utf16le")))).rejects.toThrow("save it as UTF-8");
   await expect(readTextFile(`${path}-none`, "the key")).rejects.toMatchObject({
     code: "INVALID_OPTIONS",
     message: "the key does not exist",

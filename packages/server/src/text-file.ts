@@ -1,17 +1,8 @@
-/**
- * Text files that people save: UTF-8 with or without a byte-order mark, or UTF-16, as editors and shells of Windows write
- * them. Of other encodings nothing is guessed.
- */
+// Text files that people save: UTF-8, with or without a byte-order mark.
 import { readFile } from "node:fs/promises";
-import { encodingOf } from "@coppice/storage/basics";
 import { readPrivate } from "@coppice/storage/private-file";
 import { ServerError } from "./error.ts";
 import { fileTrouble } from "./file-trouble.ts";
-
-/** The text of a file. Throws `TypeError` for what is neither UTF-8 nor UTF-16. */
-export function decodeText(bytes: Uint8Array): string {
-  return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
-}
 
 /** Reads a text file; `what` names it in errors. Throws `INVALID_OPTIONS` for one that cannot be read, or is no text. */
 export async function readTextFile(path: string, what: string = path): Promise<string> {
@@ -22,9 +13,9 @@ export async function readTextFile(path: string, what: string = path): Promise<s
     throw new ServerError("INVALID_OPTIONS", `${what} ${fileTrouble(cause)}`, { cause });
   }
   try {
-    return decodeText(bytes);
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   } catch (cause) {
-    throw new ServerError("INVALID_OPTIONS", `${what} is not text in UTF-8 or UTF-16: save it as UTF-8`, { cause });
+    throw new ServerError("INVALID_OPTIONS", `${what} is not text in UTF-8: save it as UTF-8`, { cause });
   }
 }
 
@@ -41,7 +32,7 @@ export async function readTextIfThere(path: string): Promise<string | undefined>
 
 /** As {@link readTextIfThere}, of a file that nobody but its owner may use afterwards. */
 export async function readPrivateText(path: string): Promise<string | undefined> {
-  // That closes it to others, and takes every file for UTF-8.
+  // That closes it to others, but accepts invalid bytes.
   const found = await readPrivate(path);
   return found === undefined ? undefined : await readTextIfThere(path);
 }

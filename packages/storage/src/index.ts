@@ -82,7 +82,6 @@ export { memoryStorage } from "./backends/memory.ts";
 export type { Compression } from "./store/formats/packed-body.ts";
 export { type RepairReport, repairStorage } from "./maintenance/repair.ts";
 export { writeBehind, WriteBehindBackend, type WriteBehindOptions } from "./backends/write-behind.ts";
-export { encodingOf } from "./text-encoding.ts";
 export type { Erasable } from "./erasable.ts";
 export { domainKeyPrefixes, hasGroups, replaceInventoryOf } from "./store/domain-contents.ts";
 export { RECEIPT_SPACE, TAILS_KEY } from "./store/formats/store-keys.ts";

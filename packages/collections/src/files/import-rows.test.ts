@@ -43,20 +43,23 @@ async function read(content: string | Uint8Array, options: ImportOptions<Product
   return [...table.rows()];
 }
 
-function utf16(text: string, isBig: boolean, mark: string): Uint8Array {
-  const bytes = Buffer.from(mark + text, "utf16le");
+function utf16(text: string, isBig: boolean): Uint8Array {
+  const bytes = Buffer.from(`\u{feff}${text}`, "utf16le");
   return isBig ? bytes.swap16() : bytes;
 }
 
 const german = CLEAN.replaceAll(/,(?! large)/g, ";").replaceAll(".", ",");
 
 describe("a table of rows", () => {
+  it.each(["utf-16le", "utf-16be"])("in %s needs the option encoding, which the error names", async (encoding) => {
+    const content = utf16(CLEAN, encoding === "utf-16be");
+    await expect(read(content)).rejects.toThrow(/is not text in UTF-8: .*\{ encoding: .*"utf-16le"/);
+    expect(await read(content, { encoding })).toEqual(await read(CLEAN));
+  });
+
   it.each<[string, string | Uint8Array]>([
     ["clean", CLEAN],
     ["with a byte-order mark", `\u{feff}${CLEAN}`],
-    ["in UTF-16", utf16(CLEAN, false, "\u{feff}")],
-    ["in UTF-16, the other byte first", utf16(CLEAN, true, "\u{feff}")],
-    ["in UTF-16 without a mark", utf16(CLEAN, false, "")],
     ["with line ends of Windows", CLEAN.replaceAll("\n", "\r\n")],
     ["with line ends of an old Mac", CLEAN.replaceAll("\n", "\r")],
     ["with both line ends", CLEAN.replace("stock\n", "stock\r\n").replace("5\n", "5\r\n")],
@@ -172,7 +175,7 @@ describe("JSON Lines", () => {
   it.each<[string, string | Uint8Array]>([
     ["clean", lines],
     ["with a byte-order mark and line ends of Windows", `\u{feff}${lines.replaceAll("\n", "\r\n")}`],
-    ["in UTF-16, with empty lines", utf16(lines.replaceAll("\n", "\n\n"), false, "\u{feff}")],
+    ["with empty lines", lines.replaceAll("\n", "\n\n")],
     ["with line ends of an old Mac", lines.replaceAll("\n", "\r")],
     ["without a last line end", lines.trimEnd()],
   ])("%s", async (_name, content) => {

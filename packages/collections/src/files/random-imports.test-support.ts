@@ -154,11 +154,7 @@ function statedOf({ format, delimiter, decimal, dates }: Style, steps: readonly 
 }
 
 function chunksOf(text: string, random: Random): Uint8Array[] {
-  const bytes = random.pick([
-    Buffer.from(text),
-    Buffer.from(`\u{feff}${text}`),
-    Buffer.from(`\u{feff}${text}`, "utf16le"),
-  ]);
+  const bytes = random.pick([Buffer.from(text), Buffer.from(`\u{feff}${text}`)]);
   const cut = random.below(bytes.length);
   return [bytes.subarray(0, cut), bytes.subarray(cut)];
 }

@@ -1,5 +1,4 @@
 /** Where the text of a file comes from, in whatever way it is encoded. */
-import { encodingOf } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
 import { openFile } from "#files";
 import { type OpenedFile, invalidFile } from "./opened-file.ts";
@@ -89,7 +88,7 @@ type Decoder = InstanceType<typeof TextDecoder>;
 const ARCHIVE = [0x50, 0x4b, 3, 4];
 
 /**
- * The text of a file, without its byte-order mark: UTF-8 or UTF-16, or the encoding that is given. Throws `INVALID_FILE`
+ * The text of a file, without its byte-order mark: UTF-8, or the encoding that is given. Throws `INVALID_FILE`
  * where it is another one.
  *
  * @param onBytes told how many bytes were read
@@ -110,7 +109,7 @@ export async function* readText(
     } catch (cause) {
       const [before = ""] = new TextDecoder(decoder.encoding).decode(withoutRest(bytes)).split("\u{fffd}", 1);
       const is = `is not text in ${decoder.encoding.toUpperCase()}`;
-      const remedy = `save the file as UTF-8, or name its encoding, such as { encoding: "windows-1252" }`;
+      const remedy = `save the file as UTF-8, or name its encoding, such as { encoding: "windows-1252" } or "utf-16le"`;
       throw invalidFile(name, line + countLines(before), `${is}: ${remedy}`, cause);
     }
     line += countLines(text);
@@ -141,7 +140,7 @@ function decoderFor(name: string, head: Uint8Array, encoding: string | undefined
     throw invalidFile(name, undefined, "is a workbook or an archive: save its sheet as CSV");
   }
   try {
-    return new TextDecoder(encoding ?? encodingOf(head), { fatal: true });
+    return new TextDecoder(encoding, { fatal: true });
   } catch (cause) {
     throw new TypeError(`there is no encoding ${encoding}; common ones are utf-8, utf-16le and windows-1252`, {
       cause,

@@ -136,7 +136,7 @@ test("a token counts as people and Windows save it", async () => {
   const data = await directory();
   await TokenStore.open(data);
   const text = await textIn(data, "token");
-  const forms = [`\ufeff${text}\r\n`, `"${text}"`, `Bearer ${text}`, Buffer.from(`\ufeff${text}\r\n`, "utf16le")];
+  const forms = [`\ufeff${text}\r\n`, `"${text}"`, `Bearer ${text}`];
   for (const form of forms) {
     await writeFile(join(data, "token"), form);
     expect((await TokenStore.open(data)).identify(text)?.info.scope).toBe("admin");
