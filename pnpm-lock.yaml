@@ -404,6 +404,9 @@ importers:
       '@coppice/storage':
         specifier: workspace:^
         version: link:../storage
+      '@noble/ciphers':
+        specifier: ^2.5.0
+        version: 2.5.0
       papaparse:
         specifier: ^5.7.2
         version: 5.7.2
@@ -426,6 +429,9 @@ importers:
 
   packages/crdt:
     dependencies:
+      '@noble/ciphers':
+        specifier: ^2.5.0
+        version: 2.5.0
       uint8arrays:
         specifier: ^6.1.1
         version: 6.1.1
@@ -505,6 +511,9 @@ importers:
       '@multiformats/multiaddr':
         specifier: ^13.0.3
         version: 13.0.3
+      '@noble/ciphers':
+        specifier: ^2.5.0
+        version: 2.5.0
       lib0:
         specifier: ^0.2.120
         version: 0.2.120

@@ -1,4 +1,5 @@
 /** The values that a cell may stand for, in the order in which they are offered to the schema. */
+import { hexToBytes } from "@noble/ciphers/utils.js";
 import { isEqualValue, parseExactJson, valueFromJson } from "@coppice/crdt";
 import { readWord } from "./cell-boolean.ts";
 import { type DateOrder, type DateStyle, readDate, readEpoch } from "./cell-date.ts";
@@ -87,7 +88,7 @@ const nestedDates =
 /** PostgreSQL's `bytea`. */
 function readHex(text: string): Uint8Array | undefined {
   if (text.length % 2 > 0 || !/^\\x[\da-f]*$/i.test(text)) return undefined;
-  return Uint8Array.from(text.slice(2).match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
+  return hexToBytes(text.slice(2));
 }
 
 /** A one-dimensional array of PostgreSQL: `{a,"b c",NULL}`. */

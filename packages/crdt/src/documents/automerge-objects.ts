@@ -1,4 +1,5 @@
 // Reads which objects a change of Automerge creates. `decodeChange` takes more than twice as long as applying the change.
+import { bytesToHex } from "@noble/ciphers/utils.js";
 import { Reader } from "../codec.ts";
 
 /** The magic number, the checksum and the kind of chunk. */
@@ -30,8 +31,7 @@ export function* createdObjects(change: Uint8Array): Generator<CreatedObject> {
   const columns = new Map(sizes.map(([name, size]) => [name, reader.raw(size)]));
   const [parentActors, parentCounters] = [numbers(columns.get(PARENT_ACTOR)), numbers(columns.get(PARENT_COUNTER))];
   const names: string[] = [];
-  const nameOf = (index: number): string =>
-    (names[index] ??= Array.from(actors[index] ?? [], (byte) => byte.toString(16).padStart(2, "0")).join(""));
+  const nameOf = (index: number): string => (names[index] ??= bytesToHex(actors[index] ?? new Uint8Array()));
   let counter = first;
   for (const action of numbers(columns.get(ACTION))) {
     const [actor, parentCounter] = [parentActors.next().value, parentCounters.next().value];

@@ -1,4 +1,5 @@
 // Describes an Automerge document by some of its changes: uint count, then their hashes of 32 bytes each.
+import { bytesToHex, hexToBytes } from "@noble/ciphers/utils.js";
 import * as A from "@automerge/automerge";
 import { Reader, Writer } from "../codec.ts";
 
@@ -25,11 +26,9 @@ export function changesFor<T>(doc: A.Doc<T>, summary: Uint8Array): Uint8Array[] 
 
 export function writeHashes(writer: Writer, hashes: readonly string[]): void {
   writer.uint(hashes.length);
-  for (const hash of hashes)
-    for (let at = 0; at < hash.length; at += 2) writer.byte(Number.parseInt(hash.slice(at, at + 2), 16));
+  for (const hash of hashes) writer.raw(hexToBytes(hash));
 }
 
 export function readHashes(reader: Reader): string[] {
-  const hex = (byte: number): string => byte.toString(16).padStart(2, "0");
-  return Array.from({ length: reader.count(HASH_BYTES) }, () => Array.from(reader.raw(HASH_BYTES), hex).join(""));
+  return Array.from({ length: reader.count(HASH_BYTES) }, () => bytesToHex(reader.raw(HASH_BYTES)));
 }

@@ -1,6 +1,8 @@
 // Bytes from the platform, as text, and hashed.
 import { digest } from "lib0/hash/sha256";
 
+export { bytesToHex, hexToBytes } from "@noble/ciphers/utils.js";
+
 export const sha256: (bytes: Uint8Array) => Uint8Array = digest;
 
 export function randomBytes(length: number): Uint8Array {
@@ -26,15 +28,6 @@ export function decodeJson(bytes: Uint8Array): unknown {
 /** Replaces the two digits in which Base64url differs from Base64. */
 export function urlToBase64(text: string): string {
   return text.replaceAll("-", "+").replaceAll("_", "/");
-}
-
-export function bytesToHex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-}
-
-/** The caller has checked the digits. */
-export function hexToBytes(digits: string): Uint8Array {
-  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
 }
 
 export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {

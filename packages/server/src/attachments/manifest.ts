@@ -1,4 +1,5 @@
 // The manifest of a file: a version byte, the size as four big-endian bytes, and the SHA-256 of each part.
+import { bytesToHex } from "@noble/ciphers/utils.js";
 import { AttachmentError } from "./error.ts";
 import type { AttachmentRef } from "./reference.ts";
 
@@ -24,10 +25,6 @@ const native = globalThis.process?.getBuiltinModule?.("node:crypto");
 async function sha256(bytes: Uint8Array): Promise<Uint8Array> {
   if (native !== undefined) return native.createHash("sha256").update(bytes).digest();
   return new Uint8Array(await crypto.subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>));
-}
-
-function hex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 function damaged({ id }: AttachmentRef, what: string): AttachmentError {
@@ -60,14 +57,14 @@ export class Manifest {
       throw new AttachmentError("UNKNOWN_MANIFEST", message);
     }
     const expected = Manifest.create(ref.size).bytes;
-    const head = (bytes: Uint8Array): string => `${hex(bytes.subarray(0, HEAD_BYTES))} ${bytes.length}`;
+    const head = (bytes: Uint8Array): string => `${bytesToHex(bytes.subarray(0, HEAD_BYTES))} ${bytes.length}`;
     if (head(manifest.bytes) === head(expected)) return manifest;
     const message = `the attachment ${ref.id} does not have the size ${ref.size}; pass the result of put unchanged`;
     throw new AttachmentError("INVALID_REFERENCE", message);
   }
 
   async hash(): Promise<string> {
-    return hex(await sha256(this.bytes));
+    return bytesToHex(await sha256(this.bytes));
   }
 
   async add(index: number, part: Uint8Array): Promise<void> {
@@ -78,7 +75,8 @@ export class Manifest {
   async check(ref: AttachmentRef, index: number, value: unknown): Promise<Uint8Array> {
     const length = Math.min(PART_BYTES, ref.size - index * PART_BYTES);
     const part = ArrayBuffer.isView(value) && value.byteLength === length ? (value as Uint8Array) : undefined;
-    if (part === undefined || hex(await sha256(part)) !== hex(this.#slot(index))) throw damaged(ref, `part ${index}`);
+    if (part === undefined || bytesToHex(await sha256(part)) !== bytesToHex(this.#slot(index)))
+      throw damaged(ref, `part ${index}`);
     return part;
   }
 
