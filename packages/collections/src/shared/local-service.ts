@@ -1,17 +1,17 @@
 import { type StoredRow, type Value, isEqualValue } from "@coppice/crdt";
 import type { BaseNode } from "@coppice/replication";
 import { nextTurn } from "@coppice/storage/basics";
-import { type RowWrite, planPut, planUpdate } from "../table/checked-row.ts";
-import { type TableDefinition, unchecked } from "../table/definition.ts";
+import { planPut } from "../table/checked-row.ts";
+import type { TableDefinition } from "../table/definition.ts";
 import { CollectionError } from "../error.ts";
 import { OpenTable } from "../table/open-table.ts";
 import { partitionOfKey } from "../table/partitions.ts";
 import type { Range } from "../order/range.ts";
 import { keyOf, keyText, rowKeyText } from "../order/row-key.ts";
-import { differingFields, without } from "../table/read-row.ts";
+import { without } from "../table/read-row.ts";
 import { type TableStore, nodeTables } from "../table/store.ts";
 import type { AnyRow } from "../table/table-index.ts";
-import { nothingWritten } from "../table/transaction.ts";
+import { type TableWrite, nothingWritten } from "../table/transaction.ts";
 import { tableCalled } from "./map-table.ts";
 import type { RowOperation, RowService, WriteTerms } from "./row-service.ts";
 import { Scans } from "./scan.ts";
@@ -24,8 +24,6 @@ interface Handle {
 /** One table, of which partitions are opened when they are asked for. */
 class ServedTable {
   readonly definition: TableDefinition;
-  /** The writer has validated its rows with its own schema, which may be newer than the one here. */
-  readonly unchecked: TableDefinition;
   readonly scans: Scans = new Scans();
   readonly #node: BaseNode;
   readonly #parts = new Map<number, Promise<Handle>>();
@@ -34,7 +32,6 @@ class ServedTable {
   constructor(node: BaseNode, definition: TableDefinition) {
     this.#node = node;
     this.definition = definition;
-    this.unchecked = { ...definition, schema: unchecked() };
   }
 
   async #open(partition?: number): Promise<Handle> {
@@ -128,14 +125,14 @@ export class LocalService implements RowService {
         const change = { key, from: second as AnyRow | null, to: first as AnyRow };
         const open = await table.at(key);
         if (third !== null) return await saveIfUnchanged(open, change, termsOf(third));
-        return [(await open.write(planFor(table, open, change))) as StoredRow];
+        return [(await putEntry(open, change)) as StoredRow];
       }
       case "swap": {
         const change = { key: first, from: second as AnyRow | null, to: third as AnyRow };
         const open = await table.at(first);
-        if (!isEqualValue((fourth === null ? open.get(first) : open.stored(first)) ?? null, second)) return [false];
+        if (!isEqualValue(open.stored(first) ?? null, second)) return [false];
         if (fourth !== null) return [true, await writeRow(open, change, termsOf(fourth))];
-        await (third === null ? open.delete(first) : open.write(planFor(table, open, { ...change, from: null })));
+        await (third === null ? open.delete(first) : putEntry(open, change));
         return [true];
       }
       case "delete": {
@@ -175,15 +172,9 @@ function termsOf(value: Value): WriteTerms {
   return value as unknown as WriteTerms;
 }
 
-/** For maps, and for models in processes of earlier releases: what differs from `from`, in the row as it is by now. */
-function planFor({ unchecked: definition }: ServedTable, table: OpenTable, { key, from, to }: RowChange): RowWrite {
-  const stored = from === null ? undefined : table.stored(key);
-  if (from === null || stored === undefined) return planPut(definition, to, () => table.stored(key));
-  return planUpdate(
-    definition,
-    stored,
-    Object.fromEntries(differingFields(from, to).map((field) => [field, to[field]])),
-  );
+/** A map sends no terms, because it has no schema and always writes a whole entry. */
+function putEntry(table: OpenTable, { key, to }: RowChange): TableWrite<AnyRow> {
+  return table.write(planPut(table.definition, to, () => table.stored(key)));
 }
 
 async function saveIfUnchanged(table: OpenTable, change: RowChange, terms: WriteTerms): Promise<readonly Value[]> {
@@ -193,7 +184,7 @@ async function saveIfUnchanged(table: OpenTable, change: RowChange, terms: Write
   return isEqualValue(now, then) ? [await writeRow(table, change, terms), true] : [stored as StoredRow | null, false];
 }
 
-/** Resolves to the stored row once it is in the journal. */
+/** Resolves to the stored row once it is in the journal. The writer has validated it, perhaps with a newer schema. */
 async function writeRow(table: OpenTable, { key, to }: RowChange, terms: WriteTerms): Promise<StoredRow> {
   const row = without(to, table.definition.fieldNames);
   const write = table.write(

@@ -2,13 +2,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { pnCounter } from "@coppice/crdt";
-import { createNode } from "@coppice/replication";
 import { expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { defineTable, model } from "../index.ts";
-import { LocalService } from "./local-service.ts";
-import { share } from "./sharing-node.ts";
 
 const base = { name: "people", key: "id", indexes: { price: "price" } } as const;
 const shape = { id: z.string(), price: z.number() };
@@ -74,39 +70,6 @@ it("the version of the writer decides whether it may write, not that of the proc
   await new Closing({ id: "a", price: 1 }).save();
   await expect(new Old({ id: "b", price: 1 }).save()).rejects.toMatchObject({ code: "UNSUPPORTED_VERSION" });
   expect(await Closing.delete("a")).toBe(true);
-});
-
-it("a save rejects if an owner of an earlier release drops the initial value of a merged field", async () => {
-  const data = await mkdtemp(join(tmpdir(), "coppice-model-"));
-  await using node = await createNode({});
-  const service = new LocalService(node, false);
-  let isOld = true;
-  const sharing = await share(data, {
-    // The release d1668e8 does not read the terms of a write.
-    call: (name, operation, args) => service.call(name, operation, isOld ? args.slice(0, 2) : args),
-    close: () => service.close(),
-  });
-  onTestFinished(async () => {
-    await sharing?.close();
-    sharing?.end();
-    await rm(data, { recursive: true });
-  });
-  const Item = model(defineTable({ ...base, schema, fields: { sold: pnCounter } }));
-  await using _store = await Item.open(data);
-  const create = (id: string, sold: number) => Object.assign(new Item({ id, price: 1 }), { sold });
-  const loss = { code: "UNSUPPORTED_VERSION", message: expect.stringMatching(/of sold: .* delete the object/) };
-  await create("existing", 0).save();
-  await create("existing", 5).save();
-  const item = create("new", 5);
-  await expect(item.save()).rejects.toMatchObject(loss);
-  isOld = false;
-  await item.delete();
-  await item.save();
-  expect((await Item.load("new"))?.sold).toBe(5);
-  isOld = true;
-  await Object.assign(item, { price: 2 }).save();
-  await item.delete();
-  await expect(item.save()).rejects.toMatchObject(loss);
 });
 
 it("a scan returns each object once while the loop moves and adds objects", async () => {

@@ -148,14 +148,13 @@ function planNew(definition: TableDefinition, given: AnyRow, defaults: AnyRow, s
 
 function store(definition: TableDefinition, rows: ModelRows, known: Known, given: AnyRow): Promise<AnyRow> {
   const { row, saving = given, defaults = {} } = known;
-  if (row === undefined) return rows.save(given, undefined, (stored) => planNew(definition, given, defaults, stored));
+  if (row === undefined) return rows.save(undefined, (stored) => planNew(definition, given, defaults, stored));
   // An object under another key, or one that was deleted, is stored whole, with what this version does not know.
   const planWhole = (stored: AnyRow | undefined): RowWrite => planPut(definition, given, () => stored ?? row.stored);
-  if (!isEqualValue(keyOf(definition, given), keyOf(definition, row.shown)))
-    return rows.save(given, undefined, planWhole);
+  if (!isEqualValue(keyOf(definition, given), keyOf(definition, row.shown))) return rows.save(undefined, planWhole);
   const changed = [...differingFields(row.shown, given), ...differingFields(saving, given)];
   const changes = Object.fromEntries(changed.map((field) => [field, given[field]]));
-  return rows.save(given, row.stored, (stored) => {
+  return rows.save(row.stored, (stored) => {
     if (stored === undefined) return planWhole(undefined);
     // A save names the whole object, except for what others have changed since it was read.
     const others = differingFields(row.shown, readOrStored(definition, stored));

@@ -15,14 +15,13 @@ import type { AnyRow } from "../table/table-index.ts";
  * |           | or null, the new or null | is written, where the row is not as it was                               |
  * | `delete`  | key                      | whether it was there                                                     |
  * | `scan`    | range, the last place    | place and row, of some hundred rows                                      |
- * |           | or null                  |                                                                          |
+ * |           | or null, the scan's id   |                                                                          |
  * | `size`    |                          | how many rows there are                                                  |
  * | `sync`    |                          | nothing, once all that was written is on stable storage                  |
  *
- * With the argument true, `sync` waits only until the table is in the journal. Released versions ignore that argument.
+ * With the argument true, `sync` waits only until the table is in the journal.
  *
- * Models add arguments, which the release `d1668e8` neither sends nor reads. With them, rows are as they are
- * stored, before `read`:
+ * Models add arguments, and only they use `save`. With these, rows are as they are stored, before `read`:
  *
  * | operation     | further arguments                 | answers                                                       |
  * |---------------|-----------------------------------|---------------------------------------------------------------|
@@ -31,7 +30,6 @@ import type { AnyRow } from "../table/table-index.ts";
  * |               |                                   | row is not as it was (for `put`: because there is one)        |
  * | `swap`        | the terms                         | also the new row                                              |
  * | `delete`      | the terms                         |                                                               |
- * | `scan`        | a number that identifies the scan |                                                               |
  */
 export type RowOperation = "get" | "put" | "save" | "swap" | "delete" | "scan" | "size" | "sync";
 
@@ -40,8 +38,7 @@ export interface WriteTerms {
   readonly version: NonNullable<TableDefinition["version"]> | null;
   readonly filled: readonly string[] | null;
   readonly merged: AnyRow | null;
-  /** Releases up to 0.2.0 neither send nor read it. */
-  readonly named?: readonly string[] | null;
+  readonly named: readonly string[] | null;
 }
 
 export interface RowService {

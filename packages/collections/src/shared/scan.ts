@@ -39,14 +39,12 @@ export class Scans {
 
   /**
    * The next page of a scan, as place and row in turn. A scan that is not known here continues behind `after`.
-   *
-   * @param id null from a process of an earlier release, which expects rows as `read` shows them
    */
   page(store: TableStore, range: Range<AnyRow>, after: string | null, id: Value): readonly Value[] {
     const scan = this.#open.get(id) ?? scanFrom(store, range, after);
     this.#open.delete(id);
     const limit = range.limit ?? Number.POSITIVE_INFINITY;
-    const isShown = id === null || store.definition.read === undefined;
+    const isShown = store.definition.read === undefined;
     const page: Value[] = [];
     for (let bytes = 0; page.length < 2 * Math.min(limit, PAGE_ROWS) && bytes < PAGE_BYTES;) {
       const next = scan.next();
@@ -57,7 +55,7 @@ export class Scans {
       page.push(place, row as StoredRow);
       bytes += roughBytes(row);
     }
-    if (id === null || page.length === 0 || page.length === 2 * limit) scan.return?.();
+    if (page.length === 0 || page.length === 2 * limit) scan.return?.();
     else this.#open.set(id, scan);
     for (const [oldest, idle] of this.#open) {
       if (this.#open.size <= SCANS_MAX) break;
