@@ -1,4 +1,4 @@
-// What was added to a fleet's schema after release 0.2.0. Servers of that release ignore it, so the version is the same.
+// What a schema of release 0.2.0 lacks, although it has the same version. A server adds it when it joins.
 import { CLAIM_LOST, DURABLY, PLANS, WITHOUT_FLUSH, eraCheck } from "./functions.ts";
 
 /** `s` is the quoted name of the schema. Some of this remains when an older dump is restored over it. */

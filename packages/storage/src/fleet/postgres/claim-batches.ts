@@ -15,10 +15,9 @@ export class ClaimBatches {
   readonly #releases: Batches<Owned, unknown>;
 
   constructor(era: Era) {
-    const size = era.hasShortcuts ? BATCH_MAX : 1;
     this.#era = era;
-    this.#claims = new Batches(size, (claims) => this.#claimAll(claims));
-    this.#releases = new Batches<Owned, unknown>(size, (claims) =>
+    this.#claims = new Batches((claims) => this.#claimAll(claims));
+    this.#releases = new Batches<Owned, unknown>((claims) =>
       claims.length === 1
         ? era.call("release", ...columnsOf(claims).flat())
         : era.call("release_all", ...columnsOf(claims)),
@@ -56,20 +55,17 @@ function columnsOf(claims: readonly Owned[]): string[][] {
 
 /** Gathers the items that are added together, or while earlier ones are running. */
 class Batches<Item, Result> {
-  readonly #size: number;
   readonly #run: (items: readonly Item[]) => Promise<readonly Result[]>;
   readonly #waiting: { item: Item; resolve: (result: Result | undefined) => void; reject: (error: unknown) => void }[] =
     [];
   #running = 0;
 
   /** `run` returns the results in the order of the items. */
-  constructor(size: number, run: (items: readonly Item[]) => Promise<readonly Result[]>) {
-    this.#size = size;
+  constructor(run: (items: readonly Item[]) => Promise<readonly Result[]>) {
     this.#run = run;
   }
 
   async add(item: Item): Promise<Result | undefined> {
-    if (this.#size === 1) return (await this.#run([item]))[0];
     return await new Promise((resolve, reject) => {
       this.#waiting.push({ item, resolve, reject });
       queueMicrotask(() => void this.#drain());
@@ -78,8 +74,8 @@ class Batches<Item, Result> {
 
   async #drain(): Promise<void> {
     // A full batch gains nothing by waiting here, and the pool limits its wait for a connection.
-    while (this.#waiting.length >= (this.#running < RUNNING_MAX ? 1 : this.#size)) {
-      const batch = this.#waiting.splice(0, this.#size);
+    while (this.#waiting.length >= (this.#running < RUNNING_MAX ? 1 : BATCH_MAX)) {
+      const batch = this.#waiting.splice(0, BATCH_MAX);
       this.#running++;
       try {
         const results = await this.#run(batch.map(({ item }) => item));

@@ -29,8 +29,8 @@ const UNFLUSHED: ReadonlySet<string> = new Set([
   "stage",
   "sweep",
 ]);
-/** Without this setting, these confirm what they have read, as release 0.2.0 needs. */
-const SHARED_WITH_RELEASE: ReadonlySet<string> = new Set(["list", "read", "remove_kept"]);
+/** In a schema that release 0.3.0 to 0.6.0 has created or extended, these wait for the standby unless the caller has this setting. */
+const MAY_CONFIRM: ReadonlySet<string> = new Set(["list", "read", "remove_kept"]);
 const CONFIRMS_ITSELF = " || left(set_config('coppice.confirms', 'on', true), 0)";
 const WITHOUT_WAIT = ", set_config('synchronous_commit', 'off', true)";
 /** What `confirm` does, for a statement that writes to the log itself. */
@@ -56,7 +56,6 @@ interface CallOptions {
 
 export class Era {
   readonly name: string;
-  readonly hasShortcuts: boolean;
   readonly #database: Database;
   /** An expression that is NULL after a restart: files that were copied after a clean stop have the same row in `era`. */
   readonly #id: string;
@@ -71,8 +70,7 @@ export class Era {
   #appendMs = FAST_COMMIT_MS;
   #confirming: { readonly met: number; readonly done: Promise<void> } | undefined;
 
-  constructor(database: Database, { era, startedAt, hasShortcuts }: Joined) {
-    this.hasShortcuts = hasShortcuts;
+  constructor(database: Database, { era, startedAt }: Joined) {
     this.#database = database;
     this.name = `${era} ${Date.parse(startedAt)}`;
     this.#id = `CASE WHEN pg_postmaster_start_time() = '${startedAt}' THEN '${era.replaceAll(/[^\w-]/g, "")}' END`;
@@ -107,7 +105,7 @@ export class Era {
     const list = values.map((value, index) => (isInline ? `'${value as string}'` : `$${index + 1}`));
     // Arguments are evaluated before the function, and the select list after it.
     const limit = lockMs === undefined ? "" : ` || left(set_config('lock_timeout', '${Math.ceil(lockMs)}', true), 0)`;
-    const before = SHARED_WITH_RELEASE.has(name) ? CONFIRMS_ITSELF : limit;
+    const before = MAY_CONFIRM.has(name) ? CONFIRMS_ITSELF : limit;
     const after = confirms ? CONFIRMING : UNFLUSHED.has(name) ? WITHOUT_WAIT : "";
     const { schema } = this.#database;
     const plain = `${schema}.${name}(${[this.#id + before, ...list].join(", ")})`;

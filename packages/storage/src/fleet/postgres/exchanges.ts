@@ -25,13 +25,12 @@ export class Exchanges {
   readonly #era: Era;
   readonly #me: string;
   #waiting: Waiting = {};
-  #separateUntil: number;
+  #separateUntil = 0;
 
   /** `me` marks this handle's rows in the feed. */
   constructor(era: Era, me: string) {
     this.#era = era;
     this.#me = me;
-    this.#separateUntil = era.hasShortcuts ? 0 : Number.POSITIVE_INFINITY;
   }
 
   /** Takes the arguments of `poll_list`, and returns its result or that of `poll_tails`. */

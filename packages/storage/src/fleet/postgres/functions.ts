@@ -29,15 +29,6 @@ export function eraCheck(s: string): string {
     RAISE 'another era' USING ERRCODE = '${ANOTHER_ERA}'; END IF;`;
 }
 
-/**
- * Release 0.2.0 takes all that it can see for durable, but newer servers make commits visible before that. So in a database that
- * they use, its calls wait for the standby. Newer callers set `coppice.confirms`, and wait only when they must.
- */
-function confirmForRelease(s: string): string {
-  return `IF current_setting('coppice.confirms', true) IS DISTINCT FROM 'on' AND EXISTS (SELECT FROM ${s}.interests) THEN
-    PERFORM ${s}.confirm(my_era); END IF;`;
-}
-
 function eras(s: string): string {
   return `
 CREATE FUNCTION ${s}.join_era() RETURNS text ${PLANS} AS $f$ BEGIN
@@ -137,7 +128,6 @@ RETURNS TABLE (k text, t text, e float8, h float8, b float8, c float8, is_entry 
     UNION ALL SELECT true, j.position, NULL, j.entry FROM ${s}.journal j
     WHERE j.key = g.key AND j.position > CASE WHEN n.after >= g.cut THEN n.after WHEN n.older THEN g.cut ELSE g.base END
     ORDER BY 1, 2) r ON true;
-  IF FOUND THEN ${confirmForRelease(s)} END IF;
 END $f$;
 
 CREATE FUNCTION ${s}.list(my_era text, prefix text, after text, most int, deleted boolean)
@@ -146,7 +136,6 @@ RETURNS TABLE (k text, t text, e float8, h float8, b float8, c float8, m bytea) 
   RETURN QUERY SELECT g.key, g.type, g.epoch::float8, g.head::float8, g.base::float8, g.cut::float8,
     (SELECT p.meta FROM ${s}.snapshots p WHERE g.head = g.base AND p.key = g.key AND p.id = g.newest AND p.part = 0)
   FROM ${s}.groups g WHERE ${inRange("g.key")} AND (deleted OR g.epoch % 2 = 1) ORDER BY g.key LIMIT most;
-  IF FOUND THEN ${confirmForRelease(s)} END IF;
 END $f$;
 
 CREATE FUNCTION ${s}.count_by_domain(my_era text) RETURNS TABLE (k text, n float8) STABLE LANGUAGE plpgsql AS $f$ BEGIN
@@ -208,7 +197,7 @@ END $f$;
 CREATE FUNCTION ${s}.remove_kept(my_era text, k text, n text, announce boolean) RETURNS boolean ${PLANS} AS $f$ BEGIN
   ${check} ${DURABLY}
   DELETE FROM ${s}.kept WHERE ${record} AND name = n;
-  IF NOT FOUND THEN ${confirmForRelease(s)} RETURN false; END IF;
+  IF NOT FOUND THEN RETURN false; END IF;
   ${announce}
   RETURN true;
 END $f$;

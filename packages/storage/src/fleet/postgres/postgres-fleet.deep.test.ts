@@ -239,16 +239,17 @@ describe.skipIf(!hasPostgres)("a fleet in PostgreSQL (needs its programs)", () =
     expect([held, new Set(answers)]).toEqual(["busy", new Set(["busy", "claimed"])]);
   });
 
-  it("a role that cannot add functions to the schema of release 0.3.0 works without them", async () => {
+  it("a role that cannot add functions to the schema of release 0.3.0 is refused until the owner has added them", async () => {
     const writer = await opened("plain");
     await sql(`DROP FUNCTION plain.exchange, plain.poll_tails, plain.claim_free, plain.release_all; CREATE ROLE plain;
       GRANT USAGE ON SCHEMA plain TO plain; GRANT ALL ON ALL TABLES IN SCHEMA plain TO plain`);
-    const { journal, poll } = await following("plain", `${cluster.address}&options=-c%20role%3Dplain`);
+    const address = `${cluster.address}&options=-c%20role%3Dplain`;
+    await expect(opened("plain", address)).rejects.toThrow("once as its owner");
+    await opened("plain");
+    const { journal, poll } = await following("plain", address);
     await writer.append({ parts: [part("x")] });
     const claims = ["p", "q"].map((name) => journal.claim({ kind: "lock", name, owner: "a", lifetimeMs: 9 }));
     expect(await Promise.all([poll(), ...claims])).toMatchObject([{ keys: ["x"] }, "claimed", "claimed"]);
-    await opened("plain");
-    expect(await count("pg_proc WHERE oid = to_regproc('plain.exchange')")).toBe(1);
   });
 
   it("a bounded read defers the largest groups, and tells what is not confirmed", async () => {
@@ -300,26 +301,6 @@ describe.skipIf(!hasPostgres)("a fleet in PostgreSQL (needs its programs)", () =
     await expect.poll(() => count(waiting)).toBe(4);
     await sql(`SELECT pg_cancel_backend(pid) FROM ${waiting}`);
     expect(await outcomes).toEqual(calls.map(() => expect.stringContaining("standby was cancelled")));
-  });
-
-  it("release 0.2.0 gets no answer from what the standby may lack, unless no newer server uses the database", async () => {
-    const journal = await opened("mixed");
-    await journal.append({ parts: [part("x")] });
-    await journal.keep({ kind: "receipt", name: "r", body: Uint8Array.of(1) });
-    await standbys("absent");
-    onTestFinished(() => standbys(""));
-    await journal.rejoin?.();
-    const call = (text: string) => sql(`SELECT * FROM mixed.${text.replace("(", "(mixed.join_era(), ")}`);
-    const reads = ["read('{x}', '{-1}', '{f}')", "list('', '', 9, true)", "remove_kept('token', 'gone', true)"];
-    await Promise.all(reads.map(call));
-    await journal.poll(undefined, new Interest());
-    await Promise.all([journal.read([{ key: "x", after: -1 }]), journal.list({ limit: 9 })]);
-    await call("claim('receipt', 'free', 'me', 9)");
-    const calls = Promise.all([...reads, "claim('receipt', 'r', 'me', 9)"].map(call));
-    const waiting = "pg_stat_activity WHERE wait_event = 'SyncRep' AND query LIKE '%mixed.join_era%'";
-    await expect.poll(() => count(waiting)).toBe(4);
-    await sql(`SELECT pg_cancel_backend(pid) FROM ${waiting}`);
-    await calls;
   });
 
   it("a new era shortens claims, whose release it may have lost, but not receipts", async () => {

@@ -19,8 +19,6 @@ export interface Joined {
   readonly era: string;
   /** When the database server was started, in ISO 8601. */
   readonly startedAt: string;
-  /** Whether this role can call the functions of `shortcuts.ts`. */
-  readonly hasShortcuts: boolean;
 }
 
 /** Rejects with `INVALID_OPTIONS` or `UNSUPPORTED_FORMAT`. */
@@ -52,17 +50,18 @@ export async function joinFleet(
     const message = `${name} has version ${String(version)} of a fleet's schema, not ${SCHEMA_VERSION}: upgrade Coppice`;
     throw new StorageError("UNSUPPORTED_FORMAT", message);
   }
-  if (isExtended !== true) {
-    await connection.execute(extendSchema(schema)).catch((error: unknown) => {
-      if (!hasCode(error, "42501")) throw error;
-      throw refuse('this release adds to the schema: run "coppice check --fleet" once as its owner');
-    });
+  try {
+    if (isExtended !== true) await connection.execute(extendSchema(schema));
+    await connection.execute(addShortcuts(schema));
+  } catch (error) {
+    if (!hasCode(error, "42501")) throw error;
+    const remedy = 'run "coppice check --fleet" once as its owner, and let this role execute all its functions';
+    throw refuse(`this release adds to the schema: ${remedy}`);
   }
-  await connection.execute(addShortcuts(schema));
-  const [[era, startedAt, hasShortcuts] = []] = await connection.ask(
-    `SELECT ${schema}.join_era(), to_json(pg_postmaster_start_time()), ${canCallShortcuts(schema)}`,
+  const [[era, startedAt] = []] = await connection.ask(
+    `SELECT ${schema}.join_era(), to_json(pg_postmaster_start_time())`,
   );
-  return { id, era, startedAt, hasShortcuts } as Joined;
+  return { id, era, startedAt } as Joined;
 }
 
 function canCallShortcuts(schema: string): string {
@@ -70,7 +69,7 @@ function canCallShortcuts(schema: string): string {
     AND proname IN ('${SHORTCUTS.join("', '")}') AND has_function_privilege(oid, 'EXECUTE'))`;
 }
 
-/** Locks no table. A role that may not create functions continues without them. */
+/** Locks no table. */
 function addShortcuts(schema: string): string {
   return `DO $add$ BEGIN
     IF ${canCallShortcuts(schema)} THEN RETURN; END IF;
@@ -78,7 +77,6 @@ function addShortcuts(schema: string): string {
     IF ${canCallShortcuts(schema)} THEN RETURN; END IF;
     ${WITHOUT_FLUSH}
     ${createShortcuts(schema)}
-  EXCEPTION WHEN insufficient_privilege THEN NULL;
   END $add$`;
 }
 

@@ -1,4 +1,4 @@
-// Functions that do the work of several others in one statement. A server works without them, and releases up to 0.3.0 ignore them.
+// Functions that do the work of several others in one statement. A server adds them to a schema that lacks them.
 import { PLANS, WITHOUT_FLUSH, eraCheck } from "./functions.ts";
 
 export const SHORTCUTS: readonly string[] = ["poll_tails", "exchange", "claim_free", "release_all"];
