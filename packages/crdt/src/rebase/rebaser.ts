@@ -13,7 +13,7 @@ import type { VersionVector } from "../vector.ts";
 export interface TimeShift {
   readonly from: HybridTime;
   readonly by: number;
-  /** Times with their corrections, both ascending; see `retime`. A released leader tab sends none. */
+  /** Times with their corrections, both ascending; see `retime`. */
   readonly points?: readonly (readonly [HybridTime, HybridTime])[];
 }
 

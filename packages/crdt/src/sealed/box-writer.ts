@@ -10,7 +10,7 @@ import type { Opened } from "./opened.ts";
 
 /** A smaller tail of changes is not worth a checkpoint. */
 export const TAIL_BYTES_MIN: number = 32 * 1024;
-/** Half of what a server of release 0.2.0 accepts from a client by default. It also bounds the time that a write takes. */
+/** Bounds the time that a write takes, and keeps it well below what a server accepts from a client by default. */
 const CHECKPOINT_BYTES_MAX = 4 * 1024 * 1024;
 const LOCKED = "some writes cannot be decrypted, and are kept but not shown; add their key";
 const DISPUTED = "another device has the keys in the opposite order; put the newest first, and reseal";

@@ -189,10 +189,10 @@ it("loads the snapshots of many groups in one transaction", async () => {
   expect(transaction).toHaveBeenCalledTimes(1);
 });
 
-it("stores no arrival times, which a tab of an earlier release could not read", async () => {
+it("stores arrival times", async () => {
   await using store = (await openStore(levelStorage(place))).store;
   await store.commit({ created: [meta("a")], records: [{ ...record("a", 0), arrivedAt: 5 }] });
-  expect((await store.load("a"))?.records).toEqual([record("a", 0)]);
+  expect((await store.load("a"))?.records).toEqual([{ ...record("a", 0), arrivedAt: 5 }]);
 });
 
 it("ignores the sizes of LevelDB", () => {
