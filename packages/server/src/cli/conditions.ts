@@ -4,7 +4,7 @@ import type { ConditionsBody } from "../http/api.ts";
 import type { Client } from "./client.ts";
 import { CliError, EXIT } from "./failure.ts";
 
-/** Undefined for a release without the route, and for a token that is limited to some domains. */
+/** Undefined for a token that is limited to some domains. */
 export async function readConditions(client: Client): Promise<readonly Condition[] | undefined> {
   try {
     return (await client.request<ConditionsBody>("GET", "/v1/conditions")).conditions;

@@ -3,9 +3,9 @@
  *
  * | what      | bytes                | meaning                                                                   |
  * |-----------|----------------------|---------------------------------------------------------------------------|
- * | broadcast | an awareness message | each change at once; all that releases up to 0.2.0 understand             |
+ * | broadcast | an awareness message | each change at once                                                       |
  * | broadcast | 3                    | a query: everybody repeats their state                                    |
- * | broadcast | 3, 1                 | a query for the states that are not in presence; releases read it as `3`  |
+ * | broadcast | 3, 1                 | a query for the states that are not in presence                           |
  * | presence  | an awareness message | one editor's state, at most a second old; empty text if it is too large   |
  *
  * A server keeps presence, so it gives a newcomer all states without asking anybody, and removes an editor with its link.

@@ -55,7 +55,7 @@ const READERS: { readonly [Kind in SettingKind]: Reader } = {
     return typeof count === "number" && Number.isSafeInteger(count) && count > 0 ? count : undefined;
   },
   list: (given) => (isTextList(given) ? given : undefined),
-  // For a setting that was a single string in earlier releases, and is still shown as one.
+  // For a setting that takes a string or a list, and is shown as one string.
   textOrList: (given, spec) => {
     if (!isTextList(given)) return READERS.text(given, spec);
     return given.length > 1 ? given : given[0];

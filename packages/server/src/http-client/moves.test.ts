@@ -176,23 +176,6 @@ test("an empty replacement does not apply a retry that its predecessor has passe
   expect((await b.call("GET", "/v1/groups/c/value")).body).toMatchObject({ value: 1 });
 });
 
-test.for([true, false])("Connection: close moves a client only if the node is not ready: %s", async (isReady) => {
-  const asked: string[] = [];
-  const client = createHttpClient({
-    urls: ["http://a", "http://b"],
-    token: TOKEN,
-    fetch: async (url) => {
-      asked.push(url);
-      if (!url.endsWith("/ready")) return Response.json({ value: url[7] }, { headers: { connection: "close" } });
-      return Response.json({}, { status: isReady || asked.length === 1 || url[7] === "b" ? 200 : 503 });
-    },
-  });
-  await client.read("m");
-  await expect.poll(() => asked.length).toBe(3);
-  await expect.poll(async () => (await client.read("m")).value).toBe(isReady ? "a" : "b");
-  expect(asked.some((url) => url[7] === "b")).toBe(!isReady);
-});
-
 test.for([
   [{ code: "EHOSTUNREACH", syscall: "connect" }, false],
   [{ code: "ETIMEDOUT", errors: [{ code: "ENETUNREACH", syscall: "connect" }, { code: "ECONNREFUSED" }] }, false],

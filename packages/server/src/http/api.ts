@@ -146,7 +146,7 @@ export interface PeerBody {
   readonly queueBytes: number;
   /** When contents were last compared with it; null before the first time. */
   readonly lastSyncAt: string | null;
-  /** Whether the link passes through a relay; absent from earlier versions. */
+  /** Whether the link passes through a relay. */
   readonly isRelayed?: boolean;
 }
 
@@ -159,8 +159,7 @@ export interface RecoveryBody {
   readonly degraded: readonly GroupBody[];
   readonly failed: readonly GroupBody[];
   readonly unknown: readonly GroupBody[];
-  /** Releases up to 0.3.0 do not send it. */
-  readonly damage?: readonly string[];
+  readonly damage: readonly string[];
 }
 
 /** `GET /v1/tokens` */

@@ -33,15 +33,15 @@ export interface Report {
   /** Groups that it has still to fetch. */
   readonly behindGroups: number;
   readonly takesIntroductions: boolean;
-  /** The digest of its cluster tokens; empty while they are not stored. Releases up to 0.4.0 drop it when they pass a report on. */
+  /** The digest of its cluster tokens; empty while they are not stored. */
   readonly tokens?: string | undefined;
-  /** Releases up to 0.5.0 have none, and drop it in the same way. */
+  /** Absent in reports that releases up to 0.5.0 have stored. */
   readonly handover?: HandoverReport | undefined;
 }
 
 export interface MemberRecord {
   readonly peer: string;
-  /** Absent for a node of an earlier version, and for one that has never run. */
+  /** Absent for a program, and for one that has never run. */
   report?: Report;
   /** The name that an operator gave it; the later one counts. */
   given?: { readonly name: string; readonly at: number };

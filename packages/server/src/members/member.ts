@@ -37,7 +37,7 @@ export const HANDOVER_HEADER = "member-handover";
 
 const STRANDED: ReadonlyMap<string, string> = new Map([
   ["missing", "it could not be reached"],
-  ["unsupported", "a program or an earlier version cannot be told to stop writing"],
+  ["unsupported", "a program cannot be told to stop writing"],
   ["unconfirmed", "it has not confirmed that members which stay have all its groups"],
 ]);
 

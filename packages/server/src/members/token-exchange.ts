@@ -4,7 +4,7 @@
  *
  * | message (JSON) | sent                                                                         |
  * |----------------|------------------------------------------------------------------------------|
- * | `{ digest }`   | first on each link. Programs and earlier versions send none, and get no more |
+ * | `{ digest }`   | first on each link. Programs send none, and get no more                      |
  * | `{ records }`  | all of them in answer to another digest, and then each change                |
  * | `{ isWhole }`  | at the end of that answer                                                    |
  *

@@ -32,7 +32,7 @@ describe("through a server without keys", () => {
     const theirs = await (await keeper.client("b")).open(ID, sealed(map, [K1]));
     await theirs.synced();
     expect(theirs.value()).toEqual({ k: "last" });
-    expect(sealStatus(theirs)).toEqual({ locked: 0 });
+    expect(sealStatus(theirs)).toEqual({ locked: 0, underOldKeys: 0 });
     expect(theirs.contentHash()).toBe((await keeper.node.open(ID, sealedLog)).contentHash());
   });
 
@@ -113,11 +113,11 @@ describe("through a server without keys", () => {
     await keeper.link(b);
     await keeper.level([a, b]);
     expect(rotated.value()).toEqual({ first: "1", second: "1", offline: "1" });
-    expect([old.value(), sealStatus(old)]).toEqual([{ first: "1", offline: "1" }, { locked: 1 }]);
+    expect([old.value(), sealStatus(old).locked]).toEqual([{ first: "1", offline: "1" }, 1]);
     const changed: string[] = [];
     old.subscribe(({ keys }) => changed.push(...keys));
     await b.open(ID, sealed(map, [K2, K1]));
-    expect([old.value(), sealStatus(old)]).toEqual([rotated.value(), { locked: 0 }]);
+    expect([old.value(), sealStatus(old).locked]).toEqual([rotated.value(), 0]);
     await until(() => changed).toEqual(["second"]);
     await reseal(old, SENT);
     expect((await (await keeper.client("new")).open(ID, sealed(map, [K2]))).value()).toEqual(rotated.value());
@@ -302,6 +302,6 @@ describe("tables", () => {
     expect(() => some.put({ team: "blue", id: "2", email: "" })).toThrow(expect.objectContaining(NO_KEY));
     await expect(openTable(node, users([K3]))).rejects.toMatchObject(NO_KEY);
     const table = await openTable(node, users([K1]));
-    expect([table.size, sealStatus(table)]).toEqual([1, { locked: 1 }]);
+    expect([table.size, sealStatus(table).locked]).toEqual([1, 1]);
   });
 });

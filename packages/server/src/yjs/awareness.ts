@@ -8,7 +8,7 @@ import { CursorChannel } from "../cursors/cursor-channel.ts";
 import { AwarenessTable } from "../cursors/yjs-awareness.ts";
 import { type AwarenessEntry, GONE } from "../cursors/yjs-wire.ts";
 
-/** y-websocket and releases up to 0.2.0 forget an editor that has been silent for 30 seconds, so it speaks after at most 15. */
+/** y-websocket forgets an editor that has been silent for 30 seconds, so it speaks after at most 15. */
 const CHECK_MS = 5000;
 const SILENT_CHECKS_MAX = 3;
 

@@ -94,7 +94,6 @@ function removeCommand(parent: Command, { streams }: CliContext): void {
   withConnection(command).action(async (member: string, options: ClientOptions & { readonly force?: true }) => {
     const client = await connect(options);
     const path = `${pathOf(member)}?force=${options.force === true}`;
-    // A daemon of an earlier version takes nothing over, and has no such header.
     const outcome = (await client.header("DELETE", path, HANDOVER_HEADER)) ?? "unconfirmed";
     if (options.json !== true) streams.out(`removed ${printable(member)}\n`);
     if (outcome !== "complete")
@@ -102,12 +101,10 @@ function removeCommand(parent: Command, { streams }: CliContext): void {
     if (options.json === true) return;
     const { members, rosterProblems } = await client.request<MembersBody>("GET", "/v1/members");
     const missing = members.filter(isMissing);
-    const older = members.filter((one) => !isMissing(one) && one.version === null);
+    const programs = members.filter((one) => !isMissing(one) && one.version === null);
     if (missing.length > 0) streams.err(`note: these will apply it when they reconnect: ${namesOf(missing)}\n`);
-    if (older.length > 0)
-      streams.err(
-        `note: these are programs or of version 0.1.0, and their own settings may admit it: ${namesOf(older)}\n`,
-      );
+    if (programs.length > 0)
+      streams.err(`note: these are programs, and their own settings may admit it: ${namesOf(programs)}\n`);
     for (const problem of rosterProblems) streams.err(`note: ${printable(problem)}\n`);
   });
 }

@@ -305,7 +305,7 @@ function recoverCommand(program: Command, { streams }: CliContext): void {
     checkConditions(await readConditions(client), strict);
     if (strict && report.unknown.length > 0)
       throw unhealthy(`${counted(report.unknown.length, "group")} of an unknown type`);
-    if (strict && report.damage?.[0] !== undefined) throw unhealthy("damage was found since the start; check the disk");
+    if (strict && report.damage.length > 0) throw unhealthy("damage was found since the start; check the disk");
   });
 }
 
@@ -418,6 +418,6 @@ function describe(report: RecoveryBody): string {
   for (const kind of ["degraded", "failed", "unknown"] as const) {
     for (const { id, type } of report[kind]) lines.push(`${kind.padEnd(9)} ${printable(id)} (${type})`);
   }
-  for (const damage of report.damage ?? []) lines.push(`damaged   ${printable(damage)}`);
+  for (const damage of report.damage) lines.push(`damaged   ${printable(damage)}`);
   return `${lines.join("\n")}\n`;
 }

@@ -38,7 +38,7 @@ const SECONDS: { readonly [unit: string]: number } = { s: 1, m: 60, h: 3600, d: 
 
 const REASONS: Readonly<Record<UnreachedMember["reason"], string>> = {
   missing: "it is not connected, and gets the change when it is",
-  unsupported: "it, or a member on the way to it, is an earlier version, a program, or has --cluster-tokens off",
+  unsupported: "it, or a member on the way to it, is a program, or has --cluster-tokens off",
   unconfirmed: "it has not reported in time that it has stored the change",
 };
 

@@ -29,7 +29,6 @@ export class Announcements {
   addTo(reply: FastifyReply): Avoidance | undefined {
     const avoidance = this.#readiness.avoidance();
     if (avoidance !== undefined) void reply.header("node-avoid", avoidance);
-    // Clients up to 0.5.0 read these.
     if (this.#readiness.isDraining) void reply.headers({ connection: "close", "node-draining": "true" });
     return avoidance;
   }
