@@ -1,8 +1,11 @@
 // Bytes from the platform, as text, and hashed.
+import { bytesToHex as toHex, hexToBytes as fromHex } from "@noble/ciphers/utils.js";
 import { digest } from "lib0/hash/sha256";
 
-export { bytesToHex, hexToBytes } from "@noble/ciphers/utils.js";
-
+// The declared types keep those of the libraries out of this package's declarations.
+export const bytesToHex: (bytes: Uint8Array) => string = toHex;
+/** Throws `RangeError` for invalid digits. */
+export const hexToBytes: (digits: string) => Uint8Array = fromHex;
 export const sha256: (bytes: Uint8Array) => Uint8Array = digest;
 
 export function randomBytes(length: number): Uint8Array {
