@@ -154,9 +154,7 @@ it("a newcomer gets a state that has just grown too large for presence", async (
   await expect.poll(names(newcomer)).toContain("Bob");
 });
 
-it("an editor of release 0.2.0, which knows only broadcasts, sees and is seen until it falls silent", async ({
-  onTestFinished,
-}) => {
+it("an editor that uses only broadcasts sees and is seen until it falls silent", async ({ onTestFinished }) => {
   await using office = await Office.start();
   const [ann, released] = [await office.replica("ann"), await office.replica("bob")];
   vi.useFakeTimers({ toFake: ["setInterval"] });
