@@ -2,10 +2,9 @@
 import { Reader } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import { DeltaReader, Operations } from "../kernel/delta-reader.ts";
-import type { AnyNestableType } from "../kernel/kernel-type.ts";
 import { KIND_MAP, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import { KernelState } from "../kernel/state.ts";
-import { MapStore, inChain } from "../kernel/store.ts";
+import { MapStore } from "../kernel/store.ts";
 import type { AnyCrdtType, Stamp } from "../type.ts";
 
 /**
@@ -30,18 +29,13 @@ export function addShrunkKeys(delta: Uint8Array, at: Stamp, keys: Set<string>): 
 }
 
 /**
- * False for a map whose values can only be removed whole, such as counters or plain rows.
+ * False for a map whose values can only be removed whole, such as counters.
  *
  * @internal For the other packages of this project.
  */
 export function mayHaveParts(type: AnyCrdtType, state: unknown): boolean {
-  if (!(state instanceof KernelState)) return true;
-  const { childKind, children } = state.root as MapStore;
-  if (type.name !== "rowmap") return childKind < 0 || shapeOf(childKind) === SHAPE_MAP;
-  // A row outlasts the content of its merged fields.
-  const fields = (type as { parts?: { child?: AnyNestableType } }).parts?.child;
-  if (Object.keys(fields?.nesting.read(undefined) ?? {}).length > 0) return true;
-  // The type of a server may lack the fields. Refreshes mix the kinds too, but are no parts.
-  for (const first of children.values()) if (inChain(first, KIND_MAP) !== undefined) return true;
-  return false;
+  // Another node may give rows a merged field, and a row shows nothing of a field whose content was removed.
+  if (type.name === "rowmap" || !(state instanceof KernelState)) return true;
+  const { childKind } = state.root as MapStore;
+  return childKind < 0 || shapeOf(childKind) === SHAPE_MAP;
 }

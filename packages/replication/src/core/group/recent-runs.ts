@@ -51,10 +51,11 @@ export class RecentRuns {
   }
 
   /** Forgets the oldest runs as long as all take more than `bytesMax` in memory. */
-  trim(bytesMax: number): void {
+  trim(bytesMax: number, dropped?: (run: KeptRun) => void): void {
     while (this.#bytes > bytesMax) {
       const oldest = this.#runs.shift() as KeptRun;
       this.#bytes -= memoryOf(oldest);
+      dropped?.(oldest);
       const { actor, seq } = lastOf(oldest);
       if (this.#floor.get(actor) >= seq) continue;
       if (this.#floor === GROUND) this.#floor = new VersionVector();

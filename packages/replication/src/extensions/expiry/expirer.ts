@@ -3,6 +3,7 @@ import { type KeyAges, keyAges, mayHaveParts } from "@coppice/crdt";
 import { decodeGroupKey, domainOf, formatGroupId } from "@coppice/storage";
 import { backoffMs, nextTurn } from "@coppice/storage/basics";
 import type { GroupView } from "../../core/directory/group.ts";
+import type { Extension } from "../../core/extension.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
 import type { Role } from "../../node/role.ts";
 import { policyOf } from "../../node/settings.ts";
@@ -41,6 +42,7 @@ export class Expirer {
   readonly #removals = new WeakMap<Marks, Removals>();
   readonly #failures = new Map<string, number>();
   readonly #noticedAt = new Map<string, number>();
+  readonly #extension: Extension = { dropped: (engine, run) => this.#removalsOf(engine)?.readDropped(run) };
   #sweeps = 0;
   #isRunning = false;
 
@@ -53,7 +55,7 @@ export class Expirer {
 
   /** Loads no group. */
   async start(): Promise<void> {
-    const { table, groups } = this.#role.driver.core;
+    const { table, groups, extensions } = this.#role.driver.core;
     for await (const page of this.#site.open()) {
       for (const [key, marks] of page) {
         if (marks === undefined || this.#lifetimeOf(key) === undefined) this.#site.save(key, undefined);
@@ -62,6 +64,7 @@ export class Expirer {
       }
     }
     table.changeListeners.add(this.#noteChange);
+    extensions.push(this.#extension);
     let count = 0;
     for (const { key } of groups.views()) {
       this.#noteChange(key);
@@ -72,17 +75,15 @@ export class Expirer {
 
   /** Marks the last changes, so that their lifetimes do not begin with the next start. */
   stop(): void {
-    this.#role.driver.core.table.changeListeners.delete(this.#noteChange);
+    const { table, extensions } = this.#role.driver.core;
+    table.changeListeners.delete(this.#noteChange);
+    extensions.splice(extensions.indexOf(this.#extension), 1);
     if (this.#isRunning) for (const key of this.#changed) this.#mark(key, 0);
     this.#isRunning = false;
   }
 
   readonly #noteChange = (key: string): void => {
-    if (!this.#prefixes.some((prefix) => key.startsWith(prefix))) return;
-    this.#changed.add(key);
-    const engine = this.#role.driver.core.groups.view(key)?.engine;
-    const removals = engine && this.#removalsOf(engine);
-    if (engine !== undefined && removals?.isFarBehind(engine) === true) removals.read(engine);
+    if (this.#prefixes.some((prefix) => key.startsWith(prefix))) this.#changed.add(key);
   };
 
   /** Undefined if no removal can matter: the values have no parts, or no key has an age yet. */

@@ -4,7 +4,7 @@ import { Marks } from "./marks.ts";
 
 const ACTOR = createActor(new Uint8Array(8), new Uint8Array(8));
 
-test("each write is postponed three times, and a key is named only by its latest mark", () => {
+test("each postponement moves all writes, and a key is named only by its latest mark", () => {
   const [marks, vector] = [new Marks(1), new VersionVector()];
   for (const seq of [1, 2, 3]) {
     marks.postpone(100 * seq);
@@ -15,7 +15,7 @@ test("each write is postponed three times, and a key is named only by its latest
   stored.postpone(400);
   stored.postpone(500);
   stored.postpone(600);
-  expect([399, 400, 500, 600].map((time) => stored.versionAt(time).get(ACTOR))).toEqual([0, 1, 2, 3]);
+  expect([599, 600].map((time) => stored.versionAt(time).get(ACTOR))).toEqual([0, 3]);
   stored.dropUntil(400);
-  expect([...stored.refreshedAfter(400)]).toEqual(["key 2", "always", "key 3"]);
+  expect([...stored.refreshedAfter(400)]).toEqual(["key 1", "key 2", "always", "key 3"]);
 });

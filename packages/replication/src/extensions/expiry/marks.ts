@@ -3,8 +3,6 @@ import { type Actor, VersionVector } from "@coppice/crdt";
 import { decodeJson, encodeJson } from "../../basics/bytes.ts";
 
 const FORMAT = 1;
-/** Without a limit, a member that often falls behind would never expire a key. */
-const POSTPONEMENTS_MAX = 3;
 
 /** By the time `at`, these events were here. `events` has only the actors that have written since the mark before. */
 interface Mark {
@@ -12,8 +10,6 @@ interface Mark {
   readonly events: Record<Actor, number>;
   /** The keys whose latest event is among these, and has only removed a part of the value. */
   keys?: string[] | undefined;
-  /** How often the lifetime of these events has begun again. Release 0.5.0 has stored `true` for once. */
-  readonly isPostponed?: number | true;
 }
 
 type Stored = [format: number, clockId: string, epoch: number, total: number, marks: Mark[], hasParts?: boolean | null];
@@ -72,7 +68,7 @@ export class Marks {
     this.#total = vector.total();
     if (ahead.length === 0) return false;
     let mark = this.#marks.at(-1);
-    if (mark === undefined || mark.isPostponed || Math.floor(at / stepMs) > Math.floor(mark.at / stepMs)) {
+    if (mark === undefined || Math.floor(at / stepMs) > Math.floor(mark.at / stepMs)) {
       mark = { at, events: {} };
       this.#marks.push(mark);
     }
@@ -84,19 +80,11 @@ export class Marks {
     return true;
   }
 
-  /** Begins the lifetimes again, unless that has happened too often to their writes. */
+  /** Begins all lifetimes again. */
   postpone(at: number): void {
-    const latest = Math.max(at, this.latestAt ?? at);
-    const having = (count: number): Mark[] =>
-      this.#marks.filter(({ isPostponed = 0 }) => Number(isPostponed) === count);
-    const marks = having(POSTPONEMENTS_MAX);
-    for (let count = POSTPONEMENTS_MAX; count > 0; count--) {
-      const moved = having(count - 1);
-      if (moved.length === 0) continue;
-      const events = Object.assign({}, ...moved.map((mark) => mark.events)) as Mark["events"];
-      marks.push({ at: latest, events, keys: moved.flatMap(({ keys }) => keys ?? []), isPostponed: count });
-    }
-    this.#marks = marks;
+    if (this.latestAt === undefined) return;
+    const keys = this.#marks.flatMap((mark) => mark.keys ?? []);
+    this.#marks = [{ at: Math.max(at, this.latestAt), events: this.versionAt(Infinity).toJSON(), keys }];
   }
 
   /** The keys that a removal has refreshed after a time. */

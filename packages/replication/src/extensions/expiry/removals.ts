@@ -1,10 +1,8 @@
 // Finds the keys of one group from whose values a part was removed. Only events show that; the state keeps nothing of it.
 import { type VersionVector, addShrunkKeys, mayHaveParts } from "@coppice/crdt";
+import { type KeptRun, lastOf, unpack } from "../../core/events/kept-run.ts";
 import { eventsOf } from "../../core/events/run-parts.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
-
-/** Well below the bytes of recent events that an engine keeps. */
-const UNREAD_BYTES_MAX = 4096;
 
 /** The removals since the latest mark. */
 export class Removals {
@@ -13,7 +11,6 @@ export class Removals {
   isIncomplete = false;
   readonly #hadParts: boolean;
   #read: VersionVector;
-  #readBytes = 0;
 
   /** @param hadParts false if no value had parts up to that mark */
   constructor(marked: VersionVector, hadParts: boolean) {
@@ -25,9 +22,17 @@ export class Removals {
     return this.#read.includes(vector);
   }
 
-  /** Whether the engine may soon drop events that were not read. */
-  isFarBehind(engine: GroupEngine): boolean {
-    return Math.abs(engine.appliedBytes - this.#readBytes) > UNREAD_BYTES_MAX;
+  /** Reads a run that the engine no longer keeps. Otherwise every burst of writes would begin all lifetimes again. */
+  readDropped(kept: KeptRun): void {
+    const last = lastOf(kept);
+    if (this.#read.covers(last.actor, last.seq)) return;
+    for (const event of eventsOf(unpack(kept))) {
+      const { actor, seq, delta } = event;
+      // The events behind a gap stay unread, so that `read` finds the gap.
+      if (seq !== this.#read.get(actor) + 1) continue;
+      addShrunkKeys(delta, event, this.keys);
+      this.#read.set(actor, seq);
+    }
   }
 
   read(engine: GroupEngine): void {
@@ -41,6 +46,5 @@ export class Removals {
       }
     }
     this.#read = engine.vector.clone();
-    this.#readBytes = engine.appliedBytes;
   }
 }
