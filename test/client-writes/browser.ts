@@ -12,10 +12,14 @@ export function slowChannels() {
   const names = new Set<string>();
   let held: (() => void)[] | undefined;
   let only: string | undefined;
+  /** The end of each channel that has posted first, which is the leader's. */
+  const leaderEnds = new Map<string, unknown>();
+  let sender: unknown;
   prototype.postMessage = function (message) {
     const copy: unknown = structuredClone(message);
     if (typeof message === "object" && message !== null && "term" in message) names.add(this.name);
-    if (held && (only ?? this.name) === this.name) held.push(() => post.call(this, copy));
+    if (!leaderEnds.has(this.name)) leaderEnds.set(this.name, this);
+    if (held && (only ?? this.name) === this.name && (sender ?? this) === this) held.push(() => post.call(this, copy));
     else post.call(this, copy);
   };
   return {
@@ -23,6 +27,12 @@ export function slowChannels() {
     hold(tab?: number): void {
       held = [];
       only = tab === undefined ? undefined : [...names][tab];
+      sender = undefined;
+    },
+    /** Holds only the messages to the tab with this index, as a long task in that tab does. */
+    holdMessagesTo(tab: number): void {
+      this.hold(tab);
+      sender = leaderEnds.get(only ?? "");
     },
     /** Lets the oldest message pass. */
     step(): void {

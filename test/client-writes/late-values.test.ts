@@ -2,6 +2,7 @@
 // A client deletes a key, and then reaches only a member that has never seen its value.
 import { createClient, createMemoryNetwork, createNode, lwwMap, memoryStorage } from "coppice";
 import { expect, it } from "vitest";
+import { expectKnownLimit } from "../harness/known-limit.ts";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { onSite } from "./site.ts";
 
@@ -52,11 +53,10 @@ it("a deletion holds if the members meet while the client waits", async () => {
 });
 
 // A removal leaves no tombstone, and to wait without a limit would stop the client whenever a member is lost for good.
-// Seed 700185 of `npm run sim -- --access --checks` fails for this reason. See "Guarantees that Coppice does not give".
-it.fails("a deletion holds if the members meet after the client has rebased it", async () => {
-  expect(await keysAfter(5 * PATIENCE_MS)).toEqual(["kept", "kept", "kept"]);
-});
-
-it("the members and the client agree on a value that has returned", async () => {
-  expect(new Set(await keysAfter(5 * PATIENCE_MS)).size).toBe(1);
+// See "Guarantees that Coppice does not give".
+it("known limit: a deleted value returns if the members meet after the client has rebased the deletion", async () => {
+  expectKnownLimit(await keysAfter(5 * PATIENCE_MS), {
+    right: ["kept", "kept", "kept"],
+    today: ["deleted kept", "deleted kept", "deleted kept"],
+  });
 });
