@@ -86,7 +86,10 @@ export class Device {
     const [world, devices, { machine, peer }] = [this.#world, pairing(), this];
     const process: Process = (this.#process = { isDead: false });
     const transport = new LinkTransport(checkPeerOptions({ admission: devices }, parseAnyAddress), async (_, gate) => {
-      const sent = (to: Host, bytes: Uint8Array): void => world.privacy.sent(this, to.machine, bytes);
+      const sent = (to: Host, bytes: Uint8Array): void => {
+        world.privacy.sent(this, to.machine, bytes);
+        world.onSent?.(to.machine, bytes);
+      };
       const renewIdentity = async (): Promise<void> => void (this.peer = newPeerId());
       return (process.host = new Host({ network: world.network, machine, peer, gate, sent, renewIdentity }));
     });

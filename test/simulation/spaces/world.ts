@@ -44,6 +44,8 @@ export class World {
   readonly counts: Map<string, number> = new Map();
   readonly violations: Violation[] = [];
   readonly trace: ((line: string) => void) | undefined;
+  /** Called with the bytes that a device sends to a machine. */
+  onSent: ((machine: number, bytes: Uint8Array) => void) | undefined;
 
   constructor(seed: number, trace: ((line: string) => void) | undefined) {
     this.random = new Random(seed, "spaces");
