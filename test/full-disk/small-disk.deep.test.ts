@@ -1,9 +1,5 @@
 // Fills a real small disk through a node, and empties it again. A seed chooses the disk, the writes and the restarts.
-//
-// These seeds are known to fail, on the smallest disks with values of 20 kB. `SEED=N` repeats one.
-// - level 11102 and 11103, in some runs: a compaction fills the disk, so a deletion or a start fails.
-// - lmdb 11102 and 11103: writes do not resume after the deletions.
-// - lmdb 11109 and sqlite 11103: writes resume, but `close` rejects, because its last commit does not fit.
+// `smallest-disks.deep.test.ts` has the expected failures.
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
