@@ -15,5 +15,5 @@ test.for([
   ["one device of a person who has returned stays removed after the remover has left", "refusalOutlastsReturn"],
 ] as const)("known limit: %s", ([, script]) => {
   const { status, stderr } = spawnSync(process.execPath, [MAIN, script], { encoding: "utf8" });
-  expect(status, stderr).toBe(0);
+  expect(status === 0 ? "the known result" : stderr).toBe("the known result");
 });
