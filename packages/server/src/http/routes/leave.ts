@@ -23,7 +23,7 @@ const schema = {
   response: {
     200: exactObject({
       peers: { type: "integer", description: "How many peers have confirmed everything of their domains" },
-      outdated: { type: "array", items: { type: "string" }, description: "Peers too old to retire a member" },
+      outdated: { type: "array", items: { type: "string" }, description: "Always empty" },
     }),
   },
   produces: ["application/json", "text/event-stream"],
