@@ -83,8 +83,9 @@ test.each(OLD)("a client of %s is refused, and its write arrives after its upgra
   const transport = app.network.transport("ann");
   const upgrade = age(transport, bits);
   const server = await app.server();
-  const ann = await app.client("ann", { transport });
-  await Promise.all([write(ann, "ann"), clock.advance(3000)]);
+  const ann = await app.client("ann", { transport }, []);
+  await write(ann, "ann");
+  await Promise.all([ann.connect("memory:/server-clients"), clock.advance(3000)]);
   expect([refusals(app), server.group(NOTE), await ann.superseded()]).toEqual([[REMEDY], undefined, []]);
   upgrade();
   app.network.reset("ann", "server-clients");
