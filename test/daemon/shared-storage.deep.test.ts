@@ -1,4 +1,4 @@
-// Commands, maps and takeovers on PostgreSQL and S3. `.ci/run` starts the servers; without one its tests are skipped.
+// Commands, maps and takeovers on PostgreSQL and S3. `npm run explore` starts the servers; without one its tests are skipped.
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { join } from "node:path";

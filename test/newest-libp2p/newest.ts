@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { runnableFilesOf } from "../support/snippets.ts";
 
-/** The folder where they are installed. `.ci/run` sets it. */
+/** The folder where they are installed. `npm run explore` sets it. */
 export const NEWEST: string = process.env["COPPICE_NEWEST_LIBP2P"] ?? "";
 
 export const ROOT: string = join(import.meta.dirname, "../..");

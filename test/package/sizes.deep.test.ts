@@ -94,7 +94,7 @@ async function expectRecorded(name: string, bytes: number, { annotate }: TestCon
 test.for(PAGES)(
   "the page $name has its recorded size",
   async ({ name, program, without, isLending = false }, context) => {
-    context.skip(isLending && NEWEST === "", "COPPICE_NEWEST_LIBP2P is not set; .ci/run sets it");
+    context.skip(isLending && NEWEST === "", "COPPICE_NEWEST_LIBP2P is not set; npm run explore sets it");
     const { chunks, modules } = await bundlePage(program, project, isLending ? NEWEST : undefined);
     // A page that starts offline needs all its chunks.
     const bytes = chunks.reduce((sum, code) => sum + gzipSync(code, { level: 9 }).length, 0);

@@ -20,7 +20,7 @@ const write = (backend: StorageBackend, key: string): Promise<void> => {
   return backend.write([{ op: "put", key, value: Uint8Array.of(1) }], { sync: true });
 };
 
-// `.ci/run` starts a server and names it in COPPICE_S3.
+// `npm run explore` starts a server and names it in COPPICE_S3.
 describe.skipIf(address === "")("a bucket behind a bad network", () => {
   it("is refused when its server ignores conditions", async () => {
     await using proxy = await ObjectProxy.open(address);

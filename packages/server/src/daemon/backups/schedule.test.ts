@@ -149,7 +149,7 @@ test("a location of another kind is refused, and not taken for a directory", asy
   await expect(backupLocation("gs://bucket")).rejects.toMatchObject({ code: "INVALID_OPTIONS" });
 });
 
-// `.ci/run` starts a server and names it in COPPICE_S3.
+// `npm run explore` starts a server and names it in COPPICE_S3.
 describe.skipIf(!process.env["COPPICE_S3"])("in a bucket", () => {
   function bucket(): string {
     vi.stubEnv("AWS_ACCESS_KEY_ID", "test").stubEnv("AWS_SECRET_ACCESS_KEY", "test-secret");

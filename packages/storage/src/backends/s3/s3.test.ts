@@ -8,7 +8,7 @@ import { backendSuite } from "../../testing/backend-suite.ts";
 import { S3Backend, s3Storage } from "./index.ts";
 import { MemoryObjects } from "./memory-objects.test-support.ts";
 
-/** `http://127.0.0.1:PORT/bucket`: `.ci/run` starts a server and names it here; without one its tests are skipped. */
+/** `http://127.0.0.1:PORT/bucket`: `npm run explore` starts a server and names it here; without one its tests are skipped. */
 const address = process.env["COPPICE_S3"] ?? "";
 const settings = { memoryBytes: 1 << 28, commitMs: 0, leaseMs: 60_000, keepMs: 0 };
 

@@ -1,4 +1,4 @@
-// A group of 12 MB on the backends that have servers. `.ci/run` starts and names them; without one its tests are skipped.
+// A group of 12 MB on the backends that have servers. `npm run explore` starts and names them; without one its tests are skipped.
 import { createHash, randomUUID } from "node:crypto";
 import { Client } from "pg";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
