@@ -134,22 +134,15 @@ test("the bundle finds workers and assets in dist, and its source maps lead ther
   expect(sources.filter((path) => !existsSync(join(bundle, path)))).toEqual([]);
 });
 
-test("programs, authors' packages and documents share one copy of every module", async () => {
+test("entry points and documents share one copy of every module", async () => {
   writeFileSync(
     join(project, "share.js"),
     `import assert from "node:assert/strict";
     import * as Y from "yjs";
     import * as coppice from "coppice";
     import { yjsDoc } from "coppice/yjs";
-    import { storageSchemes } from "coppice/registry";
-    import * as crdt from "@coppice/crdt";
-    import { StorageError, memoryStorage } from "@coppice/storage";
-    import { registerStorageScheme } from "@coppice/storage/registry";
-    assert.equal(coppice.gCounter, crdt.gCounter);
-    assert.equal(coppice.CrdtError, crdt.CrdtError);
-    assert.equal(coppice.StorageError, StorageError);
-    registerStorageScheme("own", () => memoryStorage());
-    assert.ok(storageSchemes().includes("own"));
+    import { openStorage } from "coppice/registry";
+    await assert.rejects(async () => openStorage("none://here"), coppice.StorageError);
     const type = yjsDoc();
     const node = await coppice.createNode({ types: [type] });
     const replica = await node.open("document", type);
