@@ -36,6 +36,19 @@ export const EXPLORED = [
   "packages/storage/src/backends/s3/s3.test.ts",
   "packages/storage/src/store/kill.test.ts",
   "test/planted-bugs/planted-bugs.test.ts",
+  // The slowest files that are not simulations.
+  "packages/replication/src/extensions/expiry/expiry.deep.test.ts",
+  "packages/replication/src/transports/libp2p/libp2p-process.test.ts",
+  "packages/replication/src/transports/libp2p/relay/relays.deep.test.ts",
+  "packages/server/src/attachments/queues.test.ts",
+  "packages/server/src/attachments/refusing-storage.test.ts",
+  "packages/server/src/cli/placement.test.ts",
+  "packages/server/src/http-client/moves.test.ts",
+  "packages/server/src/http-client/order.test.ts",
+  "packages/server/src/http/routes/yjs.test.ts",
+  "packages/server/src/http/server/fleet-overload.deep.test.ts",
+  "test/client-writes/late-authors.deep.test.ts",
+  "test/restores/moves.deep.test.ts",
 ];
 
 /** Matches the source of a test file that tries more than the gate does, if it gets another seed or may run its variations. */
