@@ -57,6 +57,15 @@ describe("a table of rows", () => {
     expect(await read(content, { encoding })).toEqual(await read(CLEAN));
   });
 
+  it.each([
+    ["without a byte-order mark", utf16(CLEAN, false).subarray(2), {}],
+    ["in big-endian order without a byte-order mark", utf16(CLEAN, true).subarray(2), {}],
+    ["that is read as windows-1252", utf16(CLEAN, false), { encoding: "windows-1252" }],
+  ])("in UTF-16 %s is refused, although its bytes decode", async (_name, content, options) => {
+    const lenient = { ...options, replace: true, row: () => undefined, onBad() {} };
+    await expect(read(content, lenient)).rejects.toThrow(/is not text in .*"utf-16le"/);
+  });
+
   it.each<[string, string | Uint8Array]>([
     ["clean", CLEAN],
     ["with a byte-order mark", `\u{feff}${CLEAN}`],

@@ -108,10 +108,10 @@ export async function* readText(
       text = decoder.decode(bytes, { stream: !isLast });
     } catch (cause) {
       const [before = ""] = new TextDecoder(decoder.encoding).decode(withoutRest(bytes)).split("\u{fffd}", 1);
-      const is = `is not text in ${decoder.encoding.toUpperCase()}`;
-      const remedy = `save the file as UTF-8, or name its encoding, such as { encoding: "windows-1252" } or "utf-16le"`;
-      throw invalidFile(name, line + countLines(before), `${is}: ${remedy}`, cause);
+      throw invalidFile(name, line + countLines(before), notTextIn(decoder), cause);
     }
+    // UTF-16 decodes without an error in other encodings, and `replace` would then find no row to keep.
+    if (line === 1 && /^[^\n\r]*\0/.test(text)) throw invalidFile(name, line, notTextIn(decoder));
     line += countLines(text);
     return text;
   };
@@ -127,6 +127,11 @@ export async function* readText(
   }
   yield decode(decoder === undefined ? head : new Uint8Array(), true);
   return undefined;
+}
+
+function notTextIn({ encoding }: Decoder): string {
+  const common = `{ encoding: "windows-1252" } for Excel's CSV, "utf-16le" for "Unicode text" and Windows PowerShell`;
+  return `is not text in ${encoding.toUpperCase()}: save the file as UTF-8, or name its encoding: ${common}`;
 }
 
 /** Bytes without the end of a character that began in the chunk before. */
