@@ -51,6 +51,11 @@ describe("createNode", () => {
     expect(await other.connect(node.addresses()[0] ?? "")).toBe("a");
   });
 
+  it("takes a limit that is undefined as not given", async () => {
+    await using node = await createNode({ types: [gCounter], limits: { groupsMax: undefined as never } });
+    expect((await node.open("views", gCounter)).value()).toBe(0);
+  });
+
   it("rejects with the reason of its signal", async () => {
     const signal = AbortSignal.abort(new Error("no more"));
     await expect(createNode({ types: [gCounter] }, { signal })).rejects.toThrow("no more");

@@ -414,10 +414,11 @@ export function hasExpiry({ policies, groupPolicies }: NodeOptions): boolean {
 
 function checkLimits(own: Partial<Limits>): Limits {
   checkNames("limits", own, DEFAULT_LIMITS);
-  for (const [name, value] of Object.entries(own)) {
+  const given = Object.entries(own).filter(([, value]) => value !== undefined);
+  for (const [name, value] of given) {
     if (!Number.isSafeInteger(value) || value < 1) throw invalid(`limits.${name} must be a positive integer`);
   }
-  return { ...DEFAULT_LIMITS, ...own };
+  return { ...DEFAULT_LIMITS, ...Object.fromEntries(given) };
 }
 
 function checkCallable<Fn extends (...args: never[]) => unknown>(name: string, value: Fn): Fn {
