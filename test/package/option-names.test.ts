@@ -34,6 +34,7 @@ const views = await node.open("views", gCounter);
 const definition = { name: "rows", key: "id", schema: collections.unchecked<{ id: number }>() } as const;
 const table = await collections.openTable(node, collections.defineTable(definition));
 const map = await collections.openMap(node);
+const Row = collections.model(collections.defineTable(definition));
 const files = await openAttachments(node, ["files"]);
 const ref = await files.put(new Blob([]));
 const backend = memoryStorage();
@@ -72,6 +73,9 @@ function withUndo(target: object, use: (manager: ReturnType<typeof coppice.creat
 /** By the exported type of the options, and what takes them. `odd` has one unknown name. */
 type Calls = Record<string, (odd: never) => unknown>;
 const plus = (odd: object, known: object): never => ({ ...known, ...odd }) as never;
+
+const withExtra = (target: object, method: string, ...args: unknown[]): unknown =>
+  Reflect.apply(Reflect.get(target, method), target, args);
 
 const CALLS: Calls = {
   "NodeOptions createNode": (odd) => createNode(odd),
@@ -239,6 +243,23 @@ const CALLS: Calls = {
   "- commit": (odd) => store.commit({}, odd),
   "- request of write": (odd) => client.write("a", plus(odd, { operations: [] }), aborted),
   "- read with a result": (odd) => client.read("a", plus(odd, { digest: "a", ...aborted })),
+  // These take no options. A caller who passes some expects an effect, such as an acknowledgement or a dry run.
+  "- table.put": (odd) => withExtra(table, "put", { id: 1 }, odd),
+  "- table.update": (odd) => withExtra(table, "update", 1, {}, odd),
+  "- table.move": (odd) => withExtra(table, "move", 1, 2, odd),
+  "- table.change": (odd) => withExtra(table, "change", 1, () => {}, odd),
+  "- table.append": (odd) => withExtra(table, "append", {}, odd),
+  "- table.delete": (odd) => withExtra(table, "delete", 1, odd),
+  "- table.deleteAll": (odd) => withExtra(table, "deleteAll", {}, odd),
+  "- map.set": (odd) => withExtra(map, "set", "a", 1, odd),
+  "- map.update": (odd) => withExtra(map, "update", "a", () => 1, odd),
+  "- map.delete": (odd) => withExtra(map, "delete", "a", odd),
+  "- map.size": (odd) => withExtra(map, "size", odd),
+  "- object.save": (odd) => withExtra(new Row({ id: 1 }), "save", odd),
+  "- object.delete": (odd) => withExtra(new Row({ id: 1 }), "delete", odd),
+  "- Model.delete": (odd) => withExtra(Row, "delete", 1, odd),
+  "- Model.update": (odd) => withExtra(Row, "update", 1, () => ({}), odd),
+  "- createKeyRing": (odd) => withExtra({ createKeyRing }, "createKeyRing", odd),
   "TransportSuiteOptions transportSuite": (odd) => testing.transportSuite(plus(odd, suite)),
 };
 
@@ -266,6 +287,11 @@ test("a call with an unknown name changes nothing", async () => {
     "sync",
   );
   expect([table.has(7), table.has(8)]).toEqual([true, false]);
+});
+
+test("a method without options can be the callback of map", async () => {
+  await Promise.all([{ id: 20 }, { id: 21 }].map(table.put.bind(table)));
+  expect([table.has(20), table.has(21)]).toEqual([true, true]);
 });
 
 test("what is no object of options throws", async () => {

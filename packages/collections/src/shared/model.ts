@@ -3,6 +3,7 @@ import "@coppice/storage/dispose-symbols";
 import { type StructFields, type StructValue, isEqualValue } from "@coppice/crdt";
 import type { BaseNode } from "@coppice/replication";
 import { type RowWrite, checkPut, initialOf, planPut, planUpdate } from "../table/checked-row.ts";
+import { checkNoOptions } from "@coppice/storage/basics";
 import type { StorageTarget } from "@coppice/storage/registry";
 import { copyOf } from "../copy-of.ts";
 import type { IndexValue, TableDefinition } from "../table/definition.ts";
@@ -221,10 +222,12 @@ export function model<Input, Row, Key, Fields extends StructFields, IndexName ex
     }
 
     async save(): Promise<void> {
+      checkNoOptions("save", arguments[0]);
       await save(table, storage.rows, this);
     }
 
     async delete(): Promise<boolean> {
+      checkNoOptions("delete", arguments[0]);
       return await storage.rows.delete(keyOf(table, this as AnyRow));
     }
 
@@ -241,10 +244,12 @@ export function model<Input, Row, Key, Fields extends StructFields, IndexName ex
     }
 
     static async delete(key: unknown): Promise<boolean> {
+      checkNoOptions("delete", arguments[1]);
       return await storage.rows.delete(key);
     }
 
     static async update(key: unknown, fn: (object: object) => AnyRow | Promise<AnyRow>): Promise<object | undefined> {
+      checkNoOptions("update", arguments[2]);
       const after = await storage.rows.update(key, (before) => fn(objectOf(table, this, before) as object));
       return objectOf(table, this, after);
     }

@@ -3,7 +3,7 @@ import "@coppice/storage/dispose-symbols";
 import type { StoredRow, Value } from "@coppice/crdt";
 import { isBytes } from "@coppice/crdt/realm";
 import type { BaseNode } from "@coppice/replication";
-import { type OptionNames, checkNames } from "@coppice/storage/basics";
+import { type OptionNames, checkNames, checkNoOptions } from "@coppice/storage/basics";
 import type { StorageTarget } from "@coppice/storage/registry";
 import { copyOf } from "../copy-of.ts";
 import { CollectionError } from "../error.ts";
@@ -85,12 +85,14 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
 
   /** Resolves once the value is in the journal. Rejects with `TypeError` for a value that cannot be stored. */
   async set(key: string, value: Value): Promise<void> {
+    checkNoOptions("set", arguments[2]);
     const entry = { key: checkKey(key), value: copyOf(this.#check(value)) };
     await this.#order.send(key, () => this.#rows.call(this.#table, "put", [entry]));
   }
 
   /** Deletes a key, and resolves to whether it existed. */
   async delete(key: string): Promise<boolean> {
+    checkNoOptions("delete", arguments[1]);
     const [wasThere] = await this.#order.send(checkKey(key), () => this.#rows.call(this.#table, "delete", [key]));
     return wasThere === true;
   }
@@ -105,6 +107,7 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
     key: string,
     fn: (value: Value | undefined) => Result | Promise<Result>,
   ): Promise<Result> {
+    checkNoOptions("update", arguments[2]);
     return await this.#order.update<Value, Result, Result>(checkKey(key), {
       read: async () => (await this.#rows.call(this.#table, "get", [key]))[0] ?? null,
       change: (before) => fn(copyOf((before as unknown as MapEntry | null)?.value)),
@@ -172,6 +175,7 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
 
   /** Resolves to the number of entries. */
   async size(): Promise<number> {
+    checkNoOptions("size", arguments[0]);
     const [size] = await this.#order.afterEarlier(() => this.#rows.call(this.#table, "size", []));
     return Number(size);
   }

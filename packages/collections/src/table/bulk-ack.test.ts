@@ -97,6 +97,16 @@ it.for(REPLACING)("%s waits for its deletions", async ([, write]) => {
   await expect(write(a, here, rowsOf(4), SOON)).rejects.toMatchObject({ code: "TIMEOUT" });
 });
 
+it("importJsonl waits for a table that it skips", async () => {
+  const { a, here, there, link } = await pair();
+  await here.putAll(rowsOf(10));
+  const skip = (options: object) => importDirectory(a, here, rowsOf(3), { ...options, overwrite: false } as never);
+  await expect(skip(SOON)).rejects.toMatchObject({ code: "TIMEOUT" });
+  const written = skip(REPLICA).then(() => there.size);
+  await link();
+  expect(await written).toBe(10);
+});
+
 it.for(ADDING)("%s on a client rejects if the server refuses one batch and accepts the next", async ([, write]) => {
   const network = createMemoryNetwork();
   await using server = await createNode({

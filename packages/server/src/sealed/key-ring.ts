@@ -7,6 +7,7 @@ import {
   type TabKeysEnvironment,
   checkFunction,
 } from "@coppice/replication/internal";
+import { checkNoOptions } from "@coppice/storage/basics";
 import { createKey } from "./cipher.ts";
 import { type RingKey, inOrder, parseKey, ringKey } from "./key-text.ts";
 
@@ -92,6 +93,7 @@ export const keyWatchers: Set<() => void> = new Set();
  * ```
  */
 export function createKeyRing(): KeyRing {
+  checkNoOptions("createKeyRing", arguments[0]);
   const shared: ChangingKeys = { list: [], types: new Map(), devices: new Set() };
   const subscribers = new Set<() => void>();
   let keys: RingKey[] = [];
