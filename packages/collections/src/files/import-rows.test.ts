@@ -51,19 +51,25 @@ function utf16(text: string, isBig: boolean): Uint8Array {
 const german = CLEAN.replaceAll(/,(?! large)/g, ";").replaceAll(".", ",");
 
 describe("a table of rows", () => {
-  it.each(["utf-16le", "utf-16be"])("in %s needs the option encoding, which the error names", async (encoding) => {
-    const content = utf16(CLEAN, encoding === "utf-16be");
-    await expect(read(content)).rejects.toThrow(/is not text in UTF-8: .*\{ encoding: .*"utf-16le"/);
-    expect(await read(content, { encoding })).toEqual(await read(CLEAN));
-  });
-
-  it.each([
-    ["without a byte-order mark", utf16(CLEAN, false).subarray(2), {}],
-    ["in big-endian order without a byte-order mark", utf16(CLEAN, true).subarray(2), {}],
-    ["that is read as windows-1252", utf16(CLEAN, false), { encoding: "windows-1252" }],
-  ])("in UTF-16 %s is refused, although its bytes decode", async (_name, content, options) => {
-    const lenient = { ...options, replace: true, row: () => undefined, onBad() {} };
-    await expect(read(content, lenient)).rejects.toThrow(/is not text in .*"utf-16le"/);
+  // Both parities of length, because a decoder of UTF-16 fails by itself on an odd one. The long text fills several chunks.
+  const texts = [CLEAN, `${CLEAN}\n`, CLEAN + "\n".repeat(100_000), CLEAN + "\n".repeat(100_001)];
+  it.each<[string, string, (text: string) => Uint8Array]>([
+    ["utf-8", "with", (text) => Buffer.from(`\u{feff}${text}`)],
+    ["utf-16le", "with", (text) => utf16(text, false)],
+    ["utf-16be", "with", (text) => utf16(text, true)],
+    ["utf-8", "without", (text) => Buffer.from(text)],
+    ["utf-16le", "without", (text) => utf16(text, false).subarray(2)],
+    ["utf-16be", "without", (text) => utf16(text, true).subarray(2)],
+  ])("in %s %s a byte-order mark is refused in another encoding", async (right, mark, encode) => {
+    const lenient = { replace: true, columns: ["id"], fromLine: 2, row: () => undefined, onBad() {} };
+    const wrong = ["utf-8", "utf-16le", "utf-16be", "windows-1252"].filter((each) => each !== right);
+    // Unmarked UTF-8 is valid windows-1252.
+    if (right === "utf-8" && mark === "without") wrong.pop();
+    const error = mark === "with" ? `asks for { encoding: "${right}" }` : "or name its encoding";
+    for (const content of texts.map(encode)) {
+      expect(await read(content, { encoding: right })).toEqual(await read(CLEAN));
+      for (const encoding of wrong) await expect(read(content, { ...lenient, encoding })).rejects.toThrow(error);
+    }
   });
 
   it.each<[string, string | Uint8Array]>([

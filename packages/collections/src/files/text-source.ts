@@ -86,6 +86,9 @@ type Decoder = InstanceType<typeof TextDecoder>;
 
 /** How workbooks begin, which are archives. */
 const ARCHIVE = [0x50, 0x4b, 3, 4];
+const MARKS = { "utf-8": [0xef, 0xbb, 0xbf], "utf-16le": [0xff, 0xfe], "utf-16be": [0xfe, 0xff] };
+/** How many characters {@link isMisread} looks at. */
+const START_CHARS = 1024;
 
 /**
  * The text of a file, without its byte-order mark: UTF-8, or the encoding that is given. Throws `INVALID_FILE`
@@ -101,6 +104,7 @@ export async function* readText(
   let decoder: Decoder | undefined;
   let head: Uint8Array = new Uint8Array();
   let line = 1;
+  let start = "";
   const decode = (bytes: Uint8Array, isLast: boolean): string => {
     decoder ??= decoderFor(name, bytes, encoding);
     let text: string;
@@ -110,8 +114,8 @@ export async function* readText(
       const [before = ""] = new TextDecoder(decoder.encoding).decode(withoutRest(bytes)).split("\u{fffd}", 1);
       throw invalidFile(name, line + countLines(before), notTextIn(decoder), cause);
     }
-    // UTF-16 decodes without an error in other encodings, and `replace` would then find no row to keep.
-    if (line === 1 && /^[^\n\r]*\0/.test(text)) throw invalidFile(name, line, notTextIn(decoder));
+    start += text.slice(0, START_CHARS - start.length);
+    if (isMisread(start, decoder, isLast)) throw invalidFile(name, 1, notTextIn(decoder));
     line += countLines(text);
     return text;
   };
@@ -129,9 +133,21 @@ export async function* readText(
   return undefined;
 }
 
-function notTextIn({ encoding }: Decoder): string {
-  const common = `{ encoding: "windows-1252" } for Excel's CSV, "utf-16le" for "Unicode text" and Windows PowerShell`;
-  return `is not text in ${encoding.toUpperCase()}: save the file as UTF-8, or name its encoding: ${common}`;
+/**
+ * UTF-16 and the other encodings decode each other's bytes without an error, and `replace` would then find no row to keep.
+ * UTF-16 that is read as another encoding has a NUL in its first line. The reverse has no delimiter or line end.
+ */
+function isMisread(start: string, { encoding }: Decoder, isLast: boolean): boolean {
+  if (!encoding.startsWith("utf-16")) return /^[^\n\r]*\0/.test(start);
+  return (isLast || start.length === START_CHARS) && /^[^\t-~]+$/.test(start);
+}
+
+function notTextIn({ encoding }: Decoder, marked?: string): string {
+  const remedy =
+    marked === undefined
+      ? `save the file as UTF-8, or name its encoding, such as { encoding: "windows-1252" }, "utf-16le" or "utf-16be"`
+      : `its byte-order mark asks for { encoding: "${marked}" }`;
+  return `is not text in ${encoding.toUpperCase()}: ${remedy}`;
 }
 
 /** Bytes without the end of a character that began in the chunk before. */
@@ -141,9 +157,15 @@ function withoutRest(bytes: Uint8Array): Uint8Array {
 }
 
 function decoderFor(name: string, head: Uint8Array, encoding: string | undefined): Decoder {
-  if (ARCHIVE.every((byte, index) => head[index] === byte)) {
-    throw invalidFile(name, undefined, "is a workbook or an archive: save its sheet as CSV");
-  }
+  const beginsWith = (bytes: number[]): boolean => bytes.every((byte, index) => head[index] === byte);
+  if (beginsWith(ARCHIVE)) throw invalidFile(name, undefined, "is a workbook or an archive: save its sheet as CSV");
+  const decoder = createDecoder(encoding);
+  const [marked = decoder.encoding] = Object.entries(MARKS).find(([, mark]) => beginsWith(mark)) ?? [];
+  if (marked !== decoder.encoding) throw invalidFile(name, 1, notTextIn(decoder, marked));
+  return decoder;
+}
+
+function createDecoder(encoding: string | undefined): Decoder {
   try {
     return new TextDecoder(encoding, { fatal: true });
   } catch (cause) {
