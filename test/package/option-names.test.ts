@@ -254,6 +254,7 @@ const CALLS: Calls = {
   "- map.set": (odd) => withExtra(map, "set", "a", 1, odd),
   "- map.update": (odd) => withExtra(map, "update", "a", () => 1, odd),
   "- map.delete": (odd) => withExtra(map, "delete", "a", odd),
+  "- map.clear": (odd) => withExtra(map, "clear", {}, odd),
   "- map.size": (odd) => withExtra(map, "size", odd),
   "- object.save": (odd) => withExtra(new Row({ id: 1 }), "save", odd),
   "- object.delete": (odd) => withExtra(new Row({ id: 1 }), "delete", odd),
@@ -289,9 +290,10 @@ test("a call with an unknown name changes nothing", async () => {
   expect([table.has(7), table.has(8)]).toEqual([true, false]);
 });
 
-test("a method without options can be the callback of map", async () => {
+test("a method without options can be a callback", async () => {
   await Promise.all([{ id: 20 }, { id: 21 }].map(table.put.bind(table)));
-  expect([table.has(20), table.has(21)]).toEqual([true, true]);
+  await withExtra(table, "delete", 21, Object.assign(new Event("click"), { button: 0 }));
+  expect([table.has(20), table.has(21)]).toEqual([true, false]);
 });
 
 test("what is no object of options throws", async () => {

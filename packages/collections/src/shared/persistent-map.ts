@@ -154,6 +154,7 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
   /** Deletes all entries, or those of a range. It is not atomic: a key that another process sets meanwhile may stay. */
   async clear(range: EntryRange = {}): Promise<void> {
     checkNames("clear", range, RANGE_OPTIONS);
+    checkNoOptions("clear", arguments[1]);
     for (const [name, bound] of Object.entries(range)) {
       if (bound !== undefined || name === "reverse") continue;
       throw new CollectionError("INVALID_RANGE", `${name} is undefined; leave it out to delete without that limit`);
