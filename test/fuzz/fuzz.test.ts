@@ -15,8 +15,9 @@ function fuzz(...args: string[]): string {
 
 describe("fuzzing", () => {
   test("every decoder holds for what is kept of earlier campaigns, and for some new inputs", () => {
-    const inputs = IS_QUICK ? "2000" : "100000";
-    const output = fuzz("--inputs", inputs, "--seconds", "20", "--seed", String(firstSeed()), "--blind");
+    // No time limit, because the inputs must not depend on the machine's speed.
+    const inputs = IS_QUICK ? "2000" : "50000";
+    const output = fuzz("--inputs", inputs, "--seed", String(firstSeed()), "--blind");
     expect(output).toContain(" 0 findings");
     for (const target of fuzz("--list").trim().split("\n")) expect(output).toContain(target);
   }, 300_000);

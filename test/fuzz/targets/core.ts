@@ -24,6 +24,8 @@ const LINK: Link = { peer: "n1", incarnation: "00000000000000aa", addresses: [] 
 class Machine {
   readonly core: Core;
   isDropped = false;
+  /** The peer seems to run an old release. Its link stays open, and the core has forgotten it. */
+  isRefused = false;
   #now = NOW_MS;
   #commits = 0;
   readonly #loads: Group[] = [];
@@ -37,6 +39,7 @@ class Machine {
         pause: () => {},
         resume: () => {},
         drop: () => (this.isDropped = true),
+        refused: () => (this.isRefused = true),
         wake: () => {},
         load: (group) => void this.#loads.push(group),
         // Asked for after a failed commit, and none fails here.
@@ -169,8 +172,10 @@ async function coreTarget(): Promise<Target> {
       const machine = new Machine(new Random(1, "machine"));
       for (const frame of framesOf(input)) {
         const before = machine.digests();
+        const wasRefused = machine.isRefused;
         machine.frame(frame);
-        if (!isReadable(frame)) {
+        if (wasRefused) must(machine.digests() === before, "a frame of a refused peer changed something");
+        else if (!isReadable(frame)) {
           must(machine.isDropped, "a frame that cannot be read did not end its link");
           must(machine.digests() === before, "a frame that cannot be read changed something");
         }
