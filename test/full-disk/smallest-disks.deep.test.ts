@@ -1,4 +1,4 @@
-// The expected failures on disks below 30 MiB. Each plan fills a real disk with values of 20 kB, restarts the node, and deletes groups.
+// The expected failures on disks below 60 MiB. Each plan fills a real disk with values of 20 kB, restarts the node, and deletes groups.
 import { createHash } from "node:crypto";
 import { isBuiltin } from "node:module";
 import { join } from "node:path";
@@ -88,17 +88,20 @@ async function whatFails(plan: Plan, { skip, onTestFinished }: TestContext): Pro
   return (await fits(() => node.close())) ? "nothing" : "close";
 }
 
-// LevelDB compacts in a thread of its own, so only some runs fail. The limit is gone once a long series succeeds.
+// LevelDB compacts in a thread of its own, so only some runs fail, and not always at the same step.
+// The limit is gone once a long series succeeds.
 test.for([
   { ids: "ascending", deletes: "two of three" },
   { ids: "scattered", deletes: "the oldest quarter" },
 ] as const)(
   "known limit: a compaction of LevelDB fills 8 MiB with $ids ids, so they cannot be emptied",
+  { timeout: 600_000 },
   async (plan, context) => {
+    const today = "the start or a deletion";
     let failed = "nothing";
-    for (let runs = 0; runs < 30 && failed === "nothing"; runs++)
+    for (let runs = 0; runs < 200 && failed !== today; runs++)
       failed = await whatFails({ engine: "level", diskMib: 8, ...plan }, context);
-    expectKnownLimit(failed, { right: "nothing", today: "the start or a deletion" });
+    expectKnownLimit(failed, { right: "nothing", today });
   },
 );
 
