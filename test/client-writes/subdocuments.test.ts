@@ -210,6 +210,8 @@ test.for(SETUPS)(
     await fill(far, ID, "new");
     await until(() => remains(near, ID)).toBe("new");
     await until(() => remains(near, pageId(ID))).toBe("");
+    // Ann may have heard of the deletion, and not yet of the new root.
+    await until(() => ann.group(ID)?.phase).not.toBe("deleted");
     using root = await ann.open(ID, note);
     await until(() => root.value().body).toBe("new");
     expect([await read(ann, laterId(3)), await read(near, laterId(3))]).toEqual(["", ""]);
