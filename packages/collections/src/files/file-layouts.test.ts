@@ -100,20 +100,17 @@ describe("an array within an object", () => {
     expect(await read("a.json", `{"data": ${ITEMS}}`, kept)).toEqual([{ id: "x", v: 1 }]);
   });
 
-  it.each([`{"status": "ok", "items": ${ITEMS}}`, `{"data": null, "errors": ${ITEMS}}`])(
-    "does not empty a table if row skips its object: %s",
-    async (text) => {
-      await using node = await createNode({});
-      const table = await openTable(node, defineTable({ name: "items", key: "id", schema }));
-      await table.putAll(ROWS);
-      const options: Options = { replace: true, row: (line) => (line["status"] === "active" ? line : undefined) };
-      await expect(importRows(table, new File([text], "a.json"), options)).rejects.toThrow(
-        /(?:empty the table|an error).*arrayAt/,
-      );
-      expect(await importRows(table, new File([text], "a.json"), { ...options, onBad() {} })).toMatchObject({ bad: 1 });
-      expect([...table.rows()]).toEqual(ROWS);
-    },
-  );
+  it("does not empty a table if row skips its object, although that is allowed", async () => {
+    await using node = await createNode({});
+    const table = await openTable(node, defineTable({ name: "items", key: "id", schema }));
+    await table.putAll(ROWS);
+    const file = new File([`{"status": "ok", "items": ${ITEMS}}`], "a.json");
+    const row: Options["row"] = (line) => (line["status"] === "active" ? line : undefined);
+    const options: Options = { replace: true, allowEmpty: true, row };
+    await expect(importRows(table, file, options)).rejects.toThrow(/empty the table.*arrayAt/);
+    expect(await importRows(table, file, { ...options, onBad() {} })).toMatchObject({ bad: 1 });
+    expect([...table.rows()]).toEqual(ROWS);
+  });
 
   it.each<[string, RegExp, Options?]>([
     [`{"a": ${ITEMS}, "b": ${ITEMS}}`, /arrayAt to "a" or "b"/],
@@ -146,46 +143,65 @@ describe("replace with a file that has no rows", () => {
   }
   const active: Options["row"] = (line) => (line["State"] === "active" ? { id: line["SKU"], v: 1 } : undefined);
 
-  it.each(['{"data": [], "errors": [{"message": "timeout"}]}', '{"success": false, "data": [ ]}'])(
-    "refuses an empty array beside an error: %s",
+  const uncalled = (): never => expect.unreachable();
+
+  describe.each<[string, string, Options?]>([
+    ["a.jsonl", ""],
+    ["a.jsonl", "\ufeff\r\n\r\n"],
+    ["a.json", "[]"],
+    ["a.json", '{"data": []}'],
+    ["a.json", '{"data": []}', { row: active }],
+    ["a.json", '{"data": [], "status": "OVER_QUOTA"}'],
+    ["a.json", '{"data": [], "message": "Your key has expired"}', { arrayAt: "data" }],
+    ["a.json", '{"data": [], "errors": [{"message": "timeout"}]}', { arrayAt: "data" }],
+    ["a.json", '{"success": false, "data": [ ]}', { arrayAt: "data" }],
+    ["a.json", '{"error": "rate limited"}', { row: active }],
+    ["a.json", '{"errors": ["rate limited"]}', { row: active }],
+    ["a.json", '{"SKU": "a", "State": "sold"}', { row: active }],
+    ["a.jsonl", '{"error": "first"}\n{"error": "second"}\n', { row: active }],
+    ["a.csv", "id,v\n"],
+    ["a.csv", "Title\n\nID;V\n;\n"],
+    ["a.csv", "Kind\nsold\n", { row: active }],
+    ["a.csv", "Unauthorized", { row: uncalled }],
+    ["a.csv", "Too many requests, try again later\n", { row: uncalled }],
+    ["a.csv", "429,Too Many Requests\n", { row: uncalled }],
+    ["a.csv", '{"error":"rate limited","code":429}', { row: uncalled }],
+    ["a.csv", "<html><body>Sorry;later</body></html>", { row: uncalled }],
+    ["a.csv", "Referenz;Empfänger;Betrag in EUR\r\n", { row: uncalled }],
+    ["a.csv", "Article\n", { columns: ["Article"], fromLine: 2, row: uncalled }],
+  ])("%s with %j", (name, text, options = {}) => {
+    it("keeps the table, also with onBad", async () => {
+      const refused = [expect.stringMatching(/yields no row.*allowEmpty/), ROWS];
+      expect(await replace(name, text, options)).toEqual(refused);
+      expect(await replace(name, text, { ...options, onBad() {} })).toEqual(refused);
+    });
+
+    it("empties the table with allowEmpty", async () => {
+      const result = expect.objectContaining({ rows: 0, bad: 0 });
+      expect(await replace(name, text, { ...options, allowEmpty: true })).toEqual([result, []]);
+    });
+
+    it("needs no option if the table is empty", async () => {
+      expect(await read(name, text, { ...options, replace: true })).toEqual([]);
+    });
+  });
+
+  it.each<[string, string, Options?]>([
+    ["a.csv", ""],
+    ["a.csv", "\n", { columns: ["id", "v"] }],
+    ["a.json", '{"items": []}'],
+    ["a.json", '{"data": [], "message": "Nothing found"}'],
+  ])("is invalid unless allowEmpty is set: %s with %j", async (name, text, options = {}) => {
+    expect(await replace(name, text, options)).toEqual([expect.stringMatching(/is empty|yields no row/), ROWS]);
+    expect(await replace(name, text, { ...options, allowEmpty: true })).toMatchObject([{ rows: 0, bad: 0 }, []]);
+  });
+
+  it.each<[string, Options?]>([['{"error": "rate limited"}'], [`{"data": null, "errors": ${ITEMS}}`]])(
+    "keeps the table if all lines are bad, also with allowEmpty: %s",
     async (text) => {
-      const refusal = expect.stringMatching(/reports an error.*empty the table/);
-      expect(await replace("a.json", text, { arrayAt: "data" })).toEqual([refusal, ROWS]);
-      expect(await read("a.json", text, { arrayAt: "data" })).toEqual([]);
+      expect(await replace("a.json", text, { allowEmpty: true, onBad() {} })).toMatchObject([{ bad: 1 }, ROWS]);
     },
   );
-
-  it.each([
-    ["a.json", '{"error": "rate limited"}'],
-    ["a.json", '{"errors": ["rate limited"]}'],
-    ["a.json", '{"message": "Too many requests"}'],
-    ["a.jsonl", '{"error": "rate limited"}\n'],
-    ["a.csv", "Unauthorized"],
-    ["a.csv", "Rate limit exceeded\n"],
-    ["a.csv", "Too many requests, try again later\n"],
-    ["a.csv", "429,Too Many Requests\n"],
-    ["a.csv", "error;rate limited\n"],
-    ["a.csv", '{"error":"rate limited","code":429}'],
-    ["a.csv", "<html><body>Sorry;later</body></html>"],
-  ])("keeps the table if row gets no row from %s with %j", async (name, text) => {
-    expect(await replace(name, text, { row: active })).toEqual([expect.stringContaining("empty the table"), ROWS]);
-    const counted = expect.objectContaining({ bad: 1, skipped: 0 });
-    expect(await replace(name, text, { row: active, onBad() {} })).toEqual([counted, ROWS]);
-    expect(await read(name, text, { row: active, replace: true })).toEqual([]);
-  });
-
-  it.each<[string, string, Options]>([
-    ["a.json", '{"data": [], "errors": [], "message": "Nothing found"}', { arrayAt: "data" }],
-    ["a.json", '{"SKU": "a", "State": "sold"}', { row: active }],
-    ["a.jsonl", '{"SKU": "a", "State": "sold"}', { row: active }],
-    ["a.jsonl", '{"error": "first"}\n{"error": "second"}\n', { row: active }],
-    ["a.csv", "SKU\n", { row: active }],
-    ["a.csv", "SKU\n", { row: ({ SKU }) => ({ id: SKU }) }],
-    ["a.csv", "SKU, State\n", { row: active }],
-    ["a.csv", "Kind\nsold\n", { row: active }],
-  ])("empties the table for %s with %j", async (name, text, options) => {
-    expect(await replace(name, text, options)).toEqual([expect.objectContaining({ bad: 0 }), []]);
-  });
 
   it.each([
     "<html>\r\n<head><title>502 Bad Gateway</title></head>\r\n<body>\r\n</body>\r\n</html>\r\n",
@@ -197,14 +213,6 @@ describe("replace with a file that has no rows", () => {
     });
     expect(rows).not.toEqual([]);
   });
-
-  it.each<[string, Options?]>([["No;Item;Error rate\n"], ["ID"], ["Article\n", { columns: ["Article"], fromLine: 2 }]])(
-    "does not call row for a header alone: %j",
-    async (text, options) => {
-      const row = (): never => expect.unreachable();
-      expect(await replace("a.csv", text, { row, ...options })).toEqual([expect.objectContaining({ bad: 0 }), []]);
-    },
-  );
 });
 
 describe("the options columns and fromLine", () => {

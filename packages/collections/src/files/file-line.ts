@@ -26,7 +26,7 @@ export interface FileLine extends Position {
   readonly doubt?: string | undefined;
   /** Why it is probably truncated. The option `row` may still skip it. */
   readonly cut?: string | undefined;
-  /** Whether it is a file's only object, and may have the rows within it, or an error in their place. */
+  /** Whether it is a file's only object, and has an array of objects that may be the rows. */
   readonly mayHideRows?: boolean;
   /** Columns whose quotation marks mean that the cell is a string, exactly as written. */
   readonly quoted?: ReadonlySet<string> | undefined;

@@ -43,6 +43,21 @@ test("each file of a directory becomes a partition, once or anew", async () => {
   expect(all.size).toBe(3);
 });
 
+test("an empty file empties its partition only with allowEmpty", async () => {
+  await using node = await createNode({});
+  const folder = await mkdtemp(join(tmpdir(), "sessions-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await writeFile(join(folder, "s1.jsonl"), "");
+  const options = { open: (session: string) => openTable(node, messages, { partition: session }), onBad() {} };
+  expect(await importJsonl(folder, options)).toMatchObject({ files: 1, rows: 0 });
+  using all = await openTable(node, messages);
+  all.put({ session: "s1", seq: 1, text: "Hello" });
+  await expect(importJsonl(folder, options)).rejects.toThrow(/s1.jsonl.*allowEmpty/);
+  expect(all.size).toBe(1);
+  await importJsonl(folder, { ...options, allowEmpty: true });
+  expect(all.size).toBe(0);
+});
+
 test("a directory that is none is named", async () => {
   const importing = importJsonl("/nowhere/at/all", { open: () => Promise.reject(new Error("?")), onBad: () => {} });
   await expect(importing).rejects.toThrow("/nowhere/at/all: does not exist");

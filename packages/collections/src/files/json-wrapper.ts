@@ -15,13 +15,6 @@ function isFailure(path: string, json: string): boolean {
   return /^(?:status|status_?code|code|result)$/i.test(name) && /^"?(?:[45]\d\d"?$|err|fail)/i.test(json);
 }
 
-/** Whether a parsed object reports an error, or may do so. */
-export function mayReportFailure(object: object): boolean {
-  const wrapper = new JsonWrapper();
-  wrapper.read(JSON.stringify(object, (_, part: unknown) => (typeof part === "bigint" ? String(part) : part)));
-  return wrapper.failure !== undefined;
-}
-
 /** Follows the members of one object, and of the objects within it, through a text that comes in parts. */
 export class JsonWrapper {
   /** The names of its own members. */
@@ -58,26 +51,19 @@ export class JsonWrapper {
     return [...this.arrays].flatMap(([path, first]) => ("{[]".includes(first) && !ERROR.test(path) ? path : []));
   }
 
-  /** The member that reports an error. A `message` does not count, because it may say that nothing was found. */
-  get certainFailure(): string | undefined {
-    return this.#failure;
-  }
-
-  /** The member that reports an error, or may do so. */
-  get failure(): string | undefined {
-    // A service that has put rows into `data` may describe its success in any words.
-    return this.#failure ?? (this.arrays.get("data") === "{" ? undefined : this.#message);
-  }
-
   /** Why the rows must not be taken from the first possible array. Undefined if they may. */
-  get objection(): string | undefined {
+  objection(allowEmpty: boolean): string | undefined {
     const [only = "", other] = this.possible;
-    const [{ failure }, first] = [this, this.arrays.get(only)];
-    if (failure !== undefined) return `may report an error in ${JSON.stringify(failure)}`;
+    const first = this.arrays.get(only);
+    const isAllowedEmpty = allowEmpty && first === "]";
+    // Rows beside an error may be a part of all. A service that has put rows into `data` may describe its success in any words.
+    const failure = this.#failure ?? (this.arrays.get("data") === "{" ? undefined : this.#message);
+    if (failure !== undefined && !isAllowedEmpty) return `may report an error in ${JSON.stringify(failure)}`;
     if (other !== undefined || this.arrays.size >= NOTED_MAX) return "has several arrays";
     if (this.names.has("data") && !/^data(?:\.|$)/.test(only)) return 'has no array of objects in "data"';
-    // An empty one could empty a table.
-    return first === "{" || (first === "]" && only === "data") ? undefined : "has no array with an object";
+    // An object with another empty array may be a row that lacks its key.
+    const isEmpty = isAllowedEmpty || (first === "]" && only === "data");
+    return first === "{" || isEmpty ? undefined : "has no array with an object";
   }
 
   /** Returns the text of the wanted array, and all line ends, so that rows keep their line numbers. */

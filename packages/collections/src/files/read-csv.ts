@@ -24,6 +24,8 @@ export interface CsvOptions extends HeaderNames {
   readonly suits: (field: string, cell: string) => boolean;
   /** The cell that means null. */
   readonly nullValue: string | undefined;
+  /** Whether a file without any text is one without rows. */
+  readonly allowEmpty: boolean;
   /** Called before the first row, with the number of rows above the header. */
   readonly onHeader: (delimiter: string, skipped: number, header: Cells) => void;
 }
@@ -47,9 +49,9 @@ export async function* readCsv(
     yield reader.read(sample, false);
   }
   if (reader !== undefined) yield reader.read("", true);
-  else if (sample.trim() === "")
+  else if (sample.trim() !== "") yield new CsvReader(parser, sample, options).read(sample, true);
+  else if (!options.allowEmpty)
     throw new CsvTrouble(`is empty: it needs at least a ${options.columns === undefined ? "header" : "row"}`);
-  else yield new CsvReader(parser, sample, options).read(sample, true);
   return undefined;
 }
 

@@ -12,8 +12,8 @@ export interface JsonOptions {
   readonly file: string;
   readonly isMapped: boolean;
   readonly arrayAt: string | undefined;
-  /** Whether the rows that the file lacks are deleted. */
-  readonly replace: boolean;
+  /** Whether the caller expects files without rows. */
+  readonly allowEmpty: boolean;
   readonly keyFields: readonly string[];
   /** Whether the only object of the file yields a row, although it lacks a key field. */
   isRow(line: FileLine): boolean;
@@ -38,11 +38,12 @@ export async function* readJsonFile(
     const text = head.join("");
     const sole = first.state === "followed" ? undefined : soleObject(first, text);
     const isWrapper = sole !== undefined && !isRow(first, sole, text, options);
-    if (isWrapper && first.objection !== undefined && first.state === "closed" && text.length <= ROW_CHARS_MAX) {
-      yield [{ line: sole.line, row: undefined, trouble: refusalOf(first) }];
+    const objection = first.objection(options.allowEmpty);
+    if (isWrapper && objection !== undefined && first.state === "closed" && text.length <= ROW_CHARS_MAX) {
+      yield [{ line: sole.line, row: undefined, trouble: refusalOf(first, objection) }];
       return undefined;
     }
-    const path = isWrapper && first.objection === undefined ? first.possible[0] : arrayAt;
+    const path = isWrapper && objection === undefined ? first.possible[0] : arrayAt;
     const all = (async function* (): AsyncGenerator<string> {
       yield* head.splice(0);
       yield* parts;
@@ -60,11 +61,10 @@ type Sole = Omit<FileLine, "row">;
 
 /** Undefined unless a text is an object with an array that could hold rows. */
 function soleObject(object: JsonWrapper, text: string): Sole | undefined {
-  const { names, candidates, possible, objection, failure } = object;
+  const { names, candidates, possible } = object;
   if (names.size === 0 || candidates.length + possible.length === 0) return undefined;
   const line = text.slice(0, text.indexOf("{")).split(/\r\n?|\n/).length;
-  const mayHideRows = candidates.length > 0 || objection === undefined || failure !== undefined;
-  return { line, hint: hintOf(object), mayHideRows };
+  return { line, hint: hintOf(object), mayHideRows: candidates.length > 0 };
 }
 
 function isRow(object: JsonWrapper, sole: Sole, text: string, options: JsonOptions): boolean {
@@ -72,8 +72,8 @@ function isRow(object: JsonWrapper, sole: Sole, text: string, options: JsonOptio
   return sizeTrouble(text) === undefined && options.isRow({ ...sole, ...readJsonRow(text, options.isMapped) });
 }
 
-function refusalOf(object: JsonWrapper): string {
-  return `is an object that yields no row, and ${object.objection}${hintOf(object)}`;
+function refusalOf(object: JsonWrapper, objection: string): string {
+  return `is an object that yields no row, and ${objection}${hintOf(object)}`;
 }
 
 function hintOf(object: JsonWrapper): string {
@@ -95,15 +95,13 @@ async function* unwrap(parts: AsyncIterable<string>, path: string, options: Json
     if (wrapper.state === "followed")
       throw broken("has more text after the object with its rows: import each object separately");
     // What follows a long array is seen only now.
-    if (options.arrayAt === undefined && wrapper.arrays.has(path) && wrapper.objection !== undefined)
-      throw broken(refusalOf(wrapper));
+    const isInferred = options.arrayAt === undefined && wrapper.arrays.has(path);
+    const objection = isInferred ? wrapper.objection(options.allowEmpty) : undefined;
+    if (objection !== undefined) throw broken(refusalOf(wrapper, objection));
     yield text;
   }
   if (wrapper.state === "open") throw broken("lacks the } of its object: the file seems to be truncated");
   if (!wrapper.arrays.has(path)) throw broken(`has no array at ${JSON.stringify(path)}: ${remedy(wrapper)}`);
-  const { certainFailure } = wrapper;
-  if (options.replace && certainFailure !== undefined && wrapper.arrays.get(path) === "]")
-    throw broken(`reports an error in ${JSON.stringify(certainFailure)} and has no rows, which would empty the table`);
 }
 
 function remedy({ possible }: JsonWrapper): string {
