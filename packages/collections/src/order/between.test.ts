@@ -25,6 +25,61 @@ describe("places", () => {
     expect(Math.max(first.length, last.length)).toBeLessThan(16);
   });
 
+  it.each(["above", "below"])(
+    "stay short and ordered for 100 000 insertions right %s one",
+    { tags: "deep" },
+    (side) => {
+      let before = between();
+      let after = between(before);
+      let longest = 0;
+      for (let count = 0; count < 100_000; count++) {
+        const place = between(before, after);
+        if (!(before < place && place < after)) throw new Error(`${place} is not between ${before} and ${after}`);
+        [before, after] = side === "above" ? [place, after] : [before, place];
+        longest = Math.max(longest, place.length);
+      }
+      expect(longest).toBeLessThan(40);
+    },
+  );
+
+  it.each([0, 1, 2, 3, 4])("stay ordered in runs that begin anywhere, from any positions: %i", (seed) => {
+    const random = new Random(seed);
+    const places = ["--0", "0", "0-----1", "1", "Uzzzzzz", "V", "V-U", "yzzzzU", "z", "zzzzzzzzzzzz"];
+    for (let run = 0; run < 40; run++) {
+      let index = random.below(places.length + 1);
+      const stride = random.below(2);
+      for (let left = random.below(200); left > 0; left--, index += stride)
+        places.splice(index, 0, between(places[index - 1], places[index]));
+    }
+    expect([...new Set(places)].sort()).toEqual(places);
+    expect(Math.max(...places.map(({ length }) => length))).toBeLessThan(200);
+  });
+
+  it("go on from the long positions of a stored run", () => {
+    const before = between();
+    let after = `${before}${"-".repeat(900)}U`;
+    for (let count = 0; count < 5000; count++) {
+      const place = between(before, after);
+      expect(before < place && place < after).toBe(true);
+      after = place;
+    }
+  });
+
+  it("are refused where none fits", () => {
+    expect(() => between("V", "V")).toThrow("the first is not less");
+    expect(() => between("W", "V")).toThrow("the first is not less");
+    expect(() => between("z".repeat(1024))).toThrow(RangeError);
+    let [before, after, count] = ["A", "B", 0];
+    expect(() => {
+      for (; count < 10_000; count++) {
+        const place = between(before, after);
+        if (!(before < place && place < after)) return;
+        [before, after] = count % 2 === 0 ? [place, after] : [before, place];
+      }
+    }).toThrow("too close");
+    expect(count).toBeGreaterThan(2000);
+  });
+
   it("leave room between what two people put in one place", () => {
     const [low, high] = [between(), between(between())];
     const both = [between(low, high), between(low, high)].sort() as [string, string];

@@ -6,6 +6,7 @@ export const DIGITS = "-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrs
 const BASE = 64;
 const LOWEST = "-";
 const MIDDLE = "U";
+const HIGHEST = "z";
 const PATTERN = /^[-0-9A-Z_a-z]*[0-9A-Z_a-z]$/;
 
 /** Digits of a hybrid time: 54 bits. */
@@ -13,6 +14,12 @@ const TIME_DIGITS = 9;
 
 /** Digits of chance at the end, so that two replicas that insert at one place do not choose the same position. */
 const SALT_DIGITS = 3;
+
+/** Digits that count a run of insertions beside one position. A run gains one digit for each 16 million. */
+const RUN_DIGITS = 4;
+
+/** So many of the lowest or highest digits in a row show a run. Fewer are often chance. */
+const RUN_SIGNS = 3;
 
 const POSITION_LENGTH_MAX = 1024;
 
@@ -43,11 +50,30 @@ export function endPosition(time: number, index: number): string {
  */
 export function positionBetween(previous: string, next: string, salt: string): string {
   if (previous >= next) return next;
-  let position = midpoint(previous, next);
-  // What follows the salt must stay below: never with all of `position` at its beginning.
-  while (next.startsWith(position)) position = midpoint(position, next);
-  position += saltDigits(salt);
+  const position = (stepInRun(previous, next) ?? midpoint(previous, next)) + saltDigits(salt);
   return position.length > POSITION_LENGTH_MAX ? next : position;
+}
+
+/**
+ * Halving costs a bit for each insertion. A run of insertions beside one position leaves the other with the lowest or
+ * highest digits just after they part, and from there the run goes on by counting. Every text that begins with the result
+ * is between the two.
+ */
+function stepInRun(previous: string, next: string): string | undefined {
+  if (next.startsWith(previous + LOWEST.repeat(RUN_SIGNS))) return step(next, previous.length, -1);
+  const shared = sharedLength(previous, next);
+  const isAdjacent = DIGITS.indexOf(next.charAt(shared)) === DIGITS.indexOf(previous.charAt(shared)) + 1;
+  return isAdjacent && previous.startsWith(HIGHEST.repeat(RUN_SIGNS), shared + 1)
+    ? step(previous, shared + 1, 1)
+    : undefined;
+}
+
+/** Counts in the first digits, at `from` or later, that have room in that direction. So nothing carries out of them. */
+function step(position: string, from: number, direction: 1 | -1): string {
+  let start = from;
+  while (position[start] === (direction === 1 ? HIGHEST : LOWEST)) start++;
+  const count = readNumber(position.slice(start), RUN_DIGITS) + direction;
+  return position.slice(0, start) + digits(count).padStart(RUN_DIGITS, LOWEST);
 }
 
 /** The highest number that {@link TIME_DIGITS} can tell. */
@@ -72,7 +98,7 @@ export function placeBetween(
   if (next === undefined) {
     const after = previous === undefined ? 0 : readTime(previous) + 1;
     const place = timeDigits(Math.min(Math.max(time, after), TIME_MAX)) + saltDigits(salt);
-    return previous === undefined || place > previous ? place : midpoint(previous, undefined) + saltDigits(salt);
+    return previous === undefined || place > previous ? place : step(previous, 0, 1) + saltDigits(salt);
   }
   // Times that fall, behind the lowest digit: before all that is told by a time.
   const before = next.startsWith(LOWEST) ? readTime(next.slice(1)) - 1 : TIME_MAX;
@@ -92,11 +118,14 @@ function timeDigits(time: number): string {
 }
 
 function readTime(position: string): number {
-  let time = 0;
-  for (let index = 0; index < TIME_DIGITS; index++) {
-    time = time * BASE + DIGITS.indexOf(position.charAt(index) || LOWEST);
-  }
-  return time;
+  return readNumber(position, TIME_DIGITS);
+}
+
+/** The number in the first digits of a text; those that it lacks are 0. */
+function readNumber(text: string, length: number): number {
+  let value = 0;
+  for (let index = 0; index < length; index++) value = value * BASE + DIGITS.indexOf(text.charAt(index) || LOWEST);
+  return value;
 }
 
 /** A number in base 64; empty for 0. */
@@ -106,15 +135,23 @@ export function digits(value: number): string {
   return text;
 }
 
-/** The shortest text between `a` and `b`, near the middle; `a` may be empty, and `b` absent means no end. */
-function midpoint(a: string, b: string | undefined): string {
+/** How many digits two texts have in common, if `a` goes on with the lowest digit. */
+function sharedLength(a: string, b: string): number {
   let shared = 0;
-  while (b !== undefined && shared < b.length && (a[shared] ?? LOWEST) === b[shared]) shared++;
+  while (shared < b.length && (a[shared] ?? LOWEST) === b[shared]) shared++;
+  return shared;
+}
+
+/**
+ * A short text between `a` and `b`; `a` may be empty, and `b` absent means no end. `b` never begins with it, so a salt
+ * may follow.
+ */
+function midpoint(a: string, b: string | undefined): string {
+  const shared = sharedLength(a, b ?? "");
   if (b !== undefined && shared > 0) return b.slice(0, shared) + midpoint(a.slice(shared), b.slice(shared));
   const low = a === "" ? 0 : DIGITS.indexOf(a.charAt(0));
   const high = b === undefined ? BASE : DIGITS.indexOf(b.charAt(0));
   if (high - low > 1) return DIGITS.charAt((low + high) >> 1);
-  if (b !== undefined && b.length > 1) return b.charAt(0);
   return DIGITS.charAt(low) + midpoint(a.slice(1), undefined);
 }
 

@@ -189,6 +189,15 @@ describe("positions", () => {
     expect(Math.max(...positions.map(({ length }) => length))).toBeLessThan(300);
   });
 
+  it("stay short if each goes before the first", () => {
+    let first = endPosition(2 ** 50, 0);
+    for (let step = 0; step < 10_000; step++) {
+      const position = positionBetween("", first, `${step}`);
+      expect(position < first && position.length < 16).toBe(true);
+      first = position;
+    }
+  });
+
   it("give the next one again where there is no room", () => {
     expect(positionBetween("V", "V", "x")).toBe("V");
     expect(["", "-", "a-", "ä", "a".repeat(2000), 7, undefined].map(isPosition)).not.toContain(true);
