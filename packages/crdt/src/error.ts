@@ -8,6 +8,8 @@ export type CrdtErrorCode =
   | "LIMIT_EXCEEDED"
   /** A value that the schema of its field refuses; the cause holds the issues. */
   | "INVALID_VALUE"
+  /** A nested value has another type than the one that an access names. */
+  | "TYPE_CONFLICT"
   /** An encrypted group for which the program has given no key, or a wrong one. */
   | "NO_KEY"
   /** A bounded counter's actor has fewer rights than it wants to spend or to hand over. */

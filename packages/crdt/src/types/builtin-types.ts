@@ -1,6 +1,7 @@
 import { boundedCounter } from "./bounded-counter.ts";
 import { cappedBody, cappedCounter } from "./capped-counter.ts";
 import { inColumns } from "../columns/in-columns.ts";
+import { CrdtError } from "../error.ts";
 import { dwFlag, ewFlag } from "./flag.ts";
 import { gCounter } from "./g-counter.ts";
 import { gSet } from "./g-set.ts";
@@ -26,6 +27,7 @@ import { sealedLog } from "../sealed/sealed-log.ts";
 import { tree } from "./tree.ts";
 import { twoPSet } from "./two-p-set.ts";
 import type { AnyCrdtType } from "../type.ts";
+import { isEqualValue } from "../value-equality.ts";
 import { kernelType } from "./on-kernel.ts";
 
 /** Reads a map whose children's types are not declared here. */
@@ -40,7 +42,7 @@ export interface DynamicMapView {
 
 /** Changes a map whose children's types are not declared here: each access names the type. */
 export interface DynamicMapMutator extends DynamicMapView {
-  /** Returns the mutator of a key's child of the given type. */
+  /** Returns the mutator of a key's child of the given type. Throws `TYPE_CONFLICT` if its value has another type. */
   at<Mutator>(key: string, type: NestableType<unknown, Mutator, unknown>): Mutator;
   /** Removes a key, and returns whether it existed. */
   delete(key: string): boolean;
@@ -68,6 +70,7 @@ class DynamicMapCursor implements DynamicMapMutator {
   }
 
   at<Mutator>(key: string, type: NestableType<unknown, Mutator, unknown>): Mutator {
+    checkType(shownOf(mapAt(this.#cursor)?.children.get(key)), type, key);
     return type.nesting.bind(this.#cursor.child(key, type.nesting.kind));
   }
 
@@ -89,12 +92,27 @@ function shownOf(first: Store | undefined, exceptKind?: number): Store | undefin
   return chosen;
 }
 
-function nestingOf(store: Store): Nesting<unknown, unknown> | undefined {
+function typeOf(store: Store): AnyNestableType | undefined {
   if (store.kind === KIND_MAP) {
-    if (listBody(store) !== undefined) return dynamicList.nesting;
-    if (cappedBody(store) !== undefined) return cappedCounter.nesting;
+    if (listBody(store) !== undefined) return dynamicList;
+    if (cappedBody(store) !== undefined) return cappedCounter;
   }
   return BY_KIND.get(store.kind);
+}
+
+function nestingOf(store: Store): Nesting<unknown, unknown> | undefined {
+  return typeOf(store)?.nesting;
+}
+
+/** Only one type is shown at a place, so a write of another would hide what is there, or be hidden by it. */
+function checkType(shown: Store | undefined, type: AnyNestableType, key: string | number): void {
+  const held = shown && typeOf(shown);
+  // Lists and capped counters are stored as maps. All other maps read alike.
+  const wanted = [dynamicList, cappedCounter].find(({ name }) => name === type.name) ?? BY_KIND.get(type.nesting.kind);
+  if (held === undefined || held === wanted) return;
+  const name = held === dynamicOrMap ? "a map" : `of type ${held.name}`;
+  const message = `the value at ${JSON.stringify(key)} is ${name}, not ${type.name}; use its own type, or delete it first`;
+  throw new CrdtError("TYPE_CONFLICT", message);
 }
 
 function readChain(first: Store | undefined, exceptKind?: number): unknown {
@@ -145,10 +163,18 @@ const dynamicElements: Elements<unknown, unknown, unknown> = {
   bind: (body, id) => lwwRegister().nesting.bind(body.child(id, KIND_LWW)),
 };
 
+function isBlank(value: unknown): boolean {
+  return !value || isEqualValue(value, {}) || isEqualValue(value, []);
+}
+
 class DynamicListCursor extends ListCursor<unknown, unknown, unknown> {
   override at(index: number, type?: AnyNestableType): unknown {
     if (type === undefined) return super.at(index);
-    return type.nesting.bind(this.body.child(this.idAt(index), type.nesting.kind));
+    const id = this.idAt(index);
+    const first = mapAt(this.body)?.children.get(id);
+    // An empty inserted value only holds the place for what is written in the element.
+    checkType(shownOf(first, KIND_LWW) ?? (isBlank(readChain(first)) ? undefined : shownOf(first)), type, index);
+    return type.nesting.bind(this.body.child(id, type.nesting.kind));
   }
 }
 
@@ -179,8 +205,8 @@ const LEAVES: readonly AnyNestableType[] = [
 ];
 
 /** How a child is read when nothing but its kind is known. */
-const BY_KIND: ReadonlyMap<number, Nesting<unknown, unknown>> = new Map(
-  [...LEAVES, dynamicOrMap].map((type) => [type.nesting.kind, type.nesting as Nesting<unknown, unknown>]),
+const BY_KIND: ReadonlyMap<number, AnyNestableType> = new Map(
+  [...LEAVES, dynamicOrMap].map((type) => [type.nesting.kind, type]),
 );
 
 /**
