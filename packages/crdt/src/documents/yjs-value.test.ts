@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import * as Y from "yjs";
-import { readUndeclared } from "./yjs-value.ts";
+import { plainValue, readUndeclared } from "./yjs-value.ts";
 
 /** A document of the same content in which nobody has asked for a shared type. */
 function received(doc: Y.Doc): Y.Doc {
@@ -50,4 +50,31 @@ test("nothing tells what an empty one is, so it is left out; an emptied map is o
   doc.getMap("meta").set("a", 1);
   doc.getMap("meta").delete("a");
   expect(readUndeclared(received(doc))).toEqual({ meta: {} });
+});
+
+/** A paragraph with two formats, an empty element and a text after it. */
+function page(text: string, name: string): Y.XmlElement {
+  const [paragraph, content] = [new Y.XmlElement("Paragraph"), new Y.XmlText()];
+  paragraph.setAttribute("title", text);
+  paragraph.setAttribute(name, "1");
+  content.applyDelta([{ insert: text, attributes: { link: { href: text, class: "a" }, bold: {} } }, { insert: "!" }]);
+  paragraph.insert(0, [content, new Y.XmlElement(name), new Y.XmlText(text)]);
+  return paragraph;
+}
+
+test("XML without special characters reads as Yjs gives it", () => {
+  const doc = new Y.Doc();
+  doc.getXmlFragment("page").insert(0, [page("it's 5", "data-x")]);
+  expect(readUndeclared(received(doc))).toEqual({ page: doc.getXmlFragment("page").toJSON() });
+});
+
+test("the text, attributes and names of XML do not pass for markup", () => {
+  const doc = new Y.Doc();
+  doc.getXmlFragment("page").insert(0, [page('<b a="&">', "1 x=<y>")]);
+  doc.getMap("nested").set("page", page('<b a="&">', "1 x=<y>"));
+  const [text, quoted, name] = ['&lt;b a="&amp;"&gt;', '"&lt;b a=&quot;&amp;&quot;&gt;"', "_1_x__y_"];
+  const link = `<bold><link class="a" href=${quoted}>${text}</link></bold>`;
+  const xml = `<paragraph ${name}="1" title=${quoted}>${link}!<${name}></${name}>${text}</paragraph>`;
+  expect(readUndeclared(received(doc))).toEqual({ page: xml, nested: { page: xml } });
+  expect(plainValue(doc.getXmlFragment("page"))).toBe(xml);
 });

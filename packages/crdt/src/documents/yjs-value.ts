@@ -4,6 +4,7 @@
  */
 import * as Y from "yjs";
 import { isBytes } from "../realm.ts";
+import { markupOf } from "./yjs-markup.ts";
 
 type Shared = Y.Doc["share"] extends Map<string, infer Type> ? Type : never;
 
@@ -23,7 +24,7 @@ function valueOfContent(type: Shared): unknown {
     return contents.map((content) => (content instanceof Y.ContentString ? content.str : "")).join("");
   }
   const items: unknown[] = contents.flatMap((content): unknown[] => content.getContent());
-  return items.every(isXml) ? items.join("") : Object.freeze(items.map(plainValue));
+  return items.every(isXml) ? items.map(markupOf).join("") : Object.freeze(items.map(plainValue));
 }
 
 function isOfText(content: unknown): boolean {
@@ -40,6 +41,7 @@ export function plainValue(item: unknown): unknown {
   if (item instanceof Y.Doc) return null;
   if (item instanceof Y.Map) return entriesOf(item);
   if (item instanceof Y.Array) return Object.freeze(item.toArray().map(plainValue));
+  if (item instanceof Y.XmlFragment || item instanceof Y.XmlText) return markupOf(item);
   if (item instanceof Y.AbstractType) return item.toJSON();
   if (isBytes(item)) return new Uint8Array(item);
   if (Array.isArray(item)) return Object.freeze(item.map(plainValue));
