@@ -29,10 +29,9 @@ record({ options: compilerOptions });
 writeForwarders(root);
 
 function checkNodeVersion() {
-  const [major, minor] = process.versions.node.split(".").map(Number);
-  if (major > 20 || (major === 20 && minor >= 19)) return;
+  if (Number.parseInt(process.versions.node, 10) >= 26) return;
   fail(
-    `Coppice needs Node.js 20.19 or newer; this is ${process.version}. Install a newer Node.js and run the command again.`,
+    `Coppice needs Node.js 26 or newer; this is ${process.version}. Install a newer Node.js and run the command again.`,
   );
 }
 

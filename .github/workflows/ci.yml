@@ -19,7 +19,7 @@ jobs:
     timeout-minutes: 45
     # `.ci/run` installs Debian's packages as root. Its tests create network namespaces and mount file systems, which needs privileges.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4

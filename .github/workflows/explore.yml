@@ -21,7 +21,7 @@ jobs:
         shard: [1, 2, 3, 4]
     # `.ci/run` installs Debian's packages as root. Its tests create network namespaces and trace processes, which needs privileges.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4

@@ -53,7 +53,6 @@ async function measure(name: string, uri: string): Promise<void> {
 }
 
 console.log(`${GROUPS} counters, medians of ${ROUNDS} rounds`);
-const hasSqlite = process.getBuiltinModule("node:sqlite") !== undefined;
-for (const engine of ["level", "lmdb", ...(hasSqlite ? ["sqlite"] : [])])
+for (const engine of ["level", "lmdb", "sqlite"])
   await inDirectory((path) => measure(engine, `${engine}:${path}/data`));
 await withPostgres(({ url }) => measure("postgres", url));

@@ -33,7 +33,7 @@ const typing: Workload = {
   write: ({ doc }: { doc: Doc }, index) => doc.getText("t").insert(index, "x"),
 };
 
-const turn = (): Promise<void> => new Promise(setImmediate);
+const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Members around one that has no key. `sent` counts the bytes of the writers. */
 class Lab implements AsyncDisposable {

@@ -120,7 +120,7 @@ async function dialCoppice(address: string): Promise<Lane> {
 async function listenTcp(): Promise<string> {
   const server = createServer({ noDelay: true }, (socket) => {
     const frames = new FixedFrames();
-    socket.on("data", (chunk) => frames.push(chunk, (frame) => answer(frame, (back) => socket.write(back))));
+    socket.on("data", (chunk: Buffer) => frames.push(chunk, (frame) => answer(frame, (back) => socket.write(back))));
     socket.on("error", () => undefined);
   });
   server.listen(0, "127.0.0.1");
@@ -133,7 +133,7 @@ async function dialTcp(port: string, oneWriteEach: boolean): Promise<Lane> {
   await once(socket, "connect");
   const answers = new Answers();
   const frames = new FixedFrames();
-  socket.on("data", (chunk) => frames.push(chunk, () => answers.take()));
+  socket.on("data", (chunk: Buffer) => frames.push(chunk, () => answers.take()));
   return {
     echo(frame) {
       socket.write(frame);

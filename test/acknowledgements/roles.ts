@@ -64,7 +64,7 @@ export class Disk {
   }
 }
 
-/** Web Locks, which Node.js 20 lacks. */
+/** Web Locks that other tests do not share. */
 function locks(): unknown {
   const lines = new Map<string, Promise<unknown>>();
   return {

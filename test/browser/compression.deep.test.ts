@@ -22,7 +22,7 @@ async function countingProxy() {
     let left = line.cutAfter;
     for (const socket of [near, far]) sockets.push(socket.on("error", () => {}));
     near.pipe(far);
-    far.on("data", (chunk) => {
+    far.on("data", (chunk: Buffer) => {
       near.write(chunk.subarray(0, left));
       line.bytes += Math.min(chunk.length, left);
       if ((left -= chunk.length) > 0) return;

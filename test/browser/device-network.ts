@@ -34,7 +34,7 @@ export class DeviceNetwork {
     // A browser waits for the reply to each of its two short messages, so each arrives as one chunk.
     browser.once("data", () => {
       browser.write(NO_AUTHENTICATION);
-      browser.once("data", (request) => this.#connect(browser, request));
+      browser.once("data", (request: Buffer) => this.#connect(browser, request));
     });
   }
 

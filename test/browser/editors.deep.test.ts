@@ -120,7 +120,8 @@ describe.skipIf(executable === undefined)(title, { timeout: 600_000 }, () => {
 
   /** Ann creates the document while Bob opens it, and they write at its ends. */
   async function meet(editor: string): Promise<[Page, Page]> {
-    const pages = await Promise.all([visit(await device(), editor, "Ann"), visit(await device(), editor, "Bob")]);
+    const [first, second] = [await device(), await device()];
+    const pages = await Promise.all([visit(first, editor, "Ann"), visit(second, editor, "Bob")]);
     const [ann, bob] = pages;
     for (const page of pages) await shows(page).toBe("Untitled");
     await type(ann, "Home", "a");

@@ -77,8 +77,6 @@ async function libraryModules(): Promise<Sources> {
     ],
     build: { write: false, minify: false, rolldownOptions: { input } },
   });
-  // Its code runs only where the globals of Node.js 22 are missing, which is in no supported browser.
-  sources.delete(join("packages/replication/dist/transports/libp2p/globals.js"));
   return sources;
 }
 

@@ -81,7 +81,7 @@ describe.each(["client", "tab"])("a %s", { tags: "deep" }, (kind) => {
     const put = () => files.put(new Blob([new Uint8Array(1_000_000)]));
     const [{ id }] = [await put(), await put()];
     await connect();
-    await expect.poll(state, SOON).toMatchObject({ status: "saved on the server", setAside: 2 });
+    await expect.poll(() => state(), SOON).toMatchObject({ status: "saved on the server", setAside: 2 });
     expect((await node.superseded()).length).toBeGreaterThan(5);
     for (const below of [[id], [id, 2]]) expect(state([domain, "photos", ...below]).setAside).toBe(1);
   });
@@ -92,7 +92,7 @@ describe.each(["client", "tab"])("a %s", { tags: "deep" }, (kind) => {
     for (const last of [0, 1, "manifest"]) await write(node, ["public", id, last]);
     await write(node, ["public", "other", "index"]);
     await connect();
-    await expect.poll(state, SOON).toMatchObject({ status: "saved on the server", setAside: 4 });
+    await expect.poll(() => state(), SOON).toMatchObject({ status: "saved on the server", setAside: 4 });
   });
 
   test("has an obstacle for a group above clientSelectionsMax", async () => {
@@ -103,7 +103,7 @@ describe.each(["client", "tab"])("a %s", { tags: "deep" }, (kind) => {
     await expect.poll(() => state(["own", "b"]), SOON).toMatchObject(waiting);
     expect(state(["own", "a"])).not.toHaveProperty("obstacleCode");
     await node.disconnect(node.peers()[0]?.id ?? "");
-    await expect.poll(state, SOON).not.toHaveProperty("obstacle");
+    await expect.poll(() => state(), SOON).not.toHaveProperty("obstacle");
   });
 
   test("has an obstacle while decide throws", async () => {
@@ -115,10 +115,10 @@ describe.each(["client", "tab"])("a %s", { tags: "deep" }, (kind) => {
     const { node, state, connect } = await setUp({ access: { decide } });
     await write(node, ["decided", "a"]);
     await connect();
-    await expect.poll(state, SOON).toMatchObject({ status: "saved here", obstacleCode: "undecided" });
+    await expect.poll(() => state(), SOON).toMatchObject({ status: "saved here", obstacleCode: "undecided" });
     isDown = false;
     await expect
-      .poll(state, SOON)
+      .poll(() => state(), SOON)
       .toEqual({ status: "saved on the server", isOnline: true, hasUnsent: false, setAside: 0 });
   });
 });

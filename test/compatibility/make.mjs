@@ -15,13 +15,11 @@ import { makeOperated } from "./make/operated.mjs";
 import { makeState } from "./make/state.mjs";
 
 const { values } = parseArgs({
-  options: { root: { type: "string" }, "newer-node": { type: "string" }, version: { type: "string" } },
+  options: { root: { type: "string" }, version: { type: "string" } },
 });
 const kit = fileURLToPath(new URL(".", import.meta.url));
 const root = resolve(values.root ?? join(kit, "../.."));
-const newerNode = values["newer-node"] ?? process.env.COPPICE_NEWER_NODE;
 if (!hasPostgres) throw new Error("PostgreSQL is not installed");
-if (newerNode === undefined) throw new Error("SQLite needs Node.js 22.13: name one with --newer-node");
 if (!hasChromium) throw new Error("Chromium is not installed");
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 const version = values.version ?? manifest.version;
@@ -59,29 +57,28 @@ for (const [name, make] of Object.entries(makers)) {
 rmSync(state, { recursive: true });
 
 for (const scheme of ["level", "lmdb", "sqlite", "postgres", "s3"]) {
-  const node = scheme === "sqlite" ? newerNode : process.execPath;
   for (const mode of ["closed", "killed"]) {
     const name = `${scheme}-${mode}`;
     const location = join(work, name);
     const { uri, save, stop } = await openPlace(scheme, location);
-    const { sessions, times } = await fill(node, uri, mode);
+    const { sessions, times } = await fill(uri, mode);
     save();
     pack(location, `${name}.tar.gz`);
-    const found = await describe(node, "storage", uri, JSON.stringify(sessions));
+    const found = await describe("storage", uri, JSON.stringify(sessions));
     await stop();
     expected.stores[name] = { scheme, sessions, expected: found };
     if (name === "level-closed") {
-      expected.states = await describe(node, "states", location);
-      await describe(node, "export", location, join(folder, "groups.coppice"));
+      expected.states = await describe("states", location);
+      await describe("export", location, join(folder, "groups.coppice"));
       expected.exports.export = {
         file: "groups.coppice",
-        expected: await describe(node, "read", join(folder, "groups.coppice")),
+        expected: await describe("read", join(folder, "groups.coppice")),
       };
     }
     if (name !== "level-killed") continue;
-    await describe(node, "backup", location, join(folder, "backup.coppice"));
+    await describe("backup", location, join(folder, "backup.coppice"));
     for (const [round, at] of times.slice(0, 2).entries()) {
-      const past = await describe(node, "read", join(folder, "backup.coppice"), at);
+      const past = await describe("read", join(folder, "backup.coppice"), at);
       expected.exports[`backup as of round ${round}`] = { file: "backup.coppice", at, expected: past };
     }
   }
@@ -95,7 +92,7 @@ for (const origin of ["0.1.0", "0.5.0"]) {
   const { stores } = JSON.parse(readFileSync(join(kit, "data", origin, "expected.json"), "utf8"));
   const { sessions } = stores["sqlite-killed"];
   // Reading starts a node, whose first write converts the file.
-  const read = () => describe(newerNode, "storage", `sqlite:${location}`, JSON.stringify(sessions));
+  const read = () => describe("storage", `sqlite:${location}`, JSON.stringify(sessions));
   await read();
   pack(location, `${name}.tar.gz`);
   expected.stores[name] = { scheme: "sqlite", sessions, expected: await read() };
@@ -112,8 +109,8 @@ function makeWith(name, ...args) {
 }
 
 /** Fills a storage, and ends the process at once where it is to be killed. */
-async function fill(node, uri, mode) {
-  const child = spawn(node, [join(workspace, "make/storage.mjs"), uri, mode], {
+async function fill(uri, mode) {
+  const child = spawn(process.execPath, [join(workspace, "make/storage.mjs"), uri, mode], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   let told;
@@ -124,8 +121,8 @@ async function fill(node, uri, mode) {
   return told;
 }
 
-async function describe(node, ...args) {
-  const { stdout } = await promisify(execFile)(node, [reader, ...args.map(String)], { maxBuffer: 2 ** 26 });
+async function describe(...args) {
+  const { stdout } = await promisify(execFile)(process.execPath, [reader, ...args.map(String)], { maxBuffer: 2 ** 26 });
   return stdout === "" ? undefined : JSON.parse(stdout);
 }
 

@@ -15,7 +15,6 @@ import { commandOf, createWorkspace, linksOf } from "./lib/workspace.mjs";
 const { values } = parseArgs({
   options: {
     root: { type: "string" },
-    "newer-node": { type: "string" },
     only: { type: "string", multiple: true },
     times: { type: "boolean" },
     all: { type: "boolean" },
@@ -49,8 +48,8 @@ for (const signal of ["SIGINT", "SIGTERM"]) {
 }
 
 /** A process that can be ended with all that it has started. */
-function start(node, args) {
-  const child = spawn(node, args, { cwd: workspace, stdio: ["ignore", "pipe", "pipe"], detached: true });
+function start(args) {
+  const child = spawn(process.execPath, args, { cwd: workspace, stdio: ["ignore", "pipe", "pipe"], detached: true });
   running.add(child);
   child.once("close", () => running.delete(child));
   return child;
@@ -61,9 +60,9 @@ function end({ pid }) {
 }
 
 /** Runs a part in a process of its own, which tells by lines; one that fails by itself is broken, too. */
-async function run(name, args, { node = process.execPath } = {}) {
+async function run(name, args) {
   const begun = performance.now();
-  const child = start(node, args);
+  const child = start(args);
   const timer = setTimeout(end, PART_MS, child);
   let complaints = "";
   child.stderr.on("data", (text) => (complaints += text));
@@ -86,7 +85,7 @@ function storedBy(version) {
   const folder = join(kit, "data", version);
   const stored = (...schemes) => ["data/stored.mjs", folder, scratch, ...schemes];
   const checks = [() => run(`${version} stored`, stored("level", "lmdb", "s3"))];
-  if (newerNode !== undefined) checks.push(() => run(`${version} in SQLite`, stored("sqlite"), { node: newerNode }));
+  checks.push(() => run(`${version} in SQLite`, stored("sqlite")));
   if (hasPostgres && keeps(version, "postgres-closed"))
     checks.push(() => run(`${version} in PostgreSQL`, stored("postgres")));
   const open = (name, program) => checks.push(() => run(`${version} ${name}`, [program, folder, scratch, bin]));
@@ -118,10 +117,6 @@ async function besideLastRelease() {
   );
 }
 
-const hasSqlite = process.getBuiltinModule?.("node:sqlite") !== undefined;
-const newerNode = values["newer-node"] ?? process.env.COPPICE_NEWER_NODE ?? (hasSqlite ? process.execPath : undefined);
-if (newerNode === undefined)
-  console.log("not checked: what SQLite stored; name a Node.js of 22.13 or later with --newer-node");
 if (!hasPostgres) console.log("not checked: what PostgreSQL stored, and fleets; install its server");
 if (!hasChromium) console.log("not checked: what a browser stored; install Chromium, or set CHROMIUM_PATH");
 

@@ -104,10 +104,9 @@ test.skipIf(!HAS_PROMETHEUS || process.platform !== "linux")(
   "all views agree on each condition",
   { timeout: 600_000 },
   async () => {
-    let [a, b] = await Promise.all([
-      start(await damagedDirectory(), await steadyAddresses()),
-      start(await temporaryDirectory(), await steadyAddresses()),
-    ]);
+    const directories = [await damagedDirectory(), await temporaryDirectory()] as const;
+    const addresses = [await steadyAddresses(), await steadyAddresses()] as const;
+    let [a, b] = await Promise.all([start(directories[0], addresses[0]), start(directories[1], addresses[1])]);
     const query = await startPrometheus(await temporaryDirectory(), [a, b].map(hostOf), TOKEN);
     await expect
       .poll(() => query('ALERTS{alertname="CoppiceDamageFound", alertstate="firing"}', "instance"), HANG)

@@ -4,7 +4,7 @@ import { memoryFleet } from "@coppice/storage/fleet";
 import type { Node } from "coppice";
 import { openTable, transact } from "coppice/collections";
 import { removeFeed } from "coppice/feeds";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Mirror } from "./mirror.test-support.ts";
 import { Sink, card, cards, expectStatus, serve, start } from "./sink.test-support.ts";
@@ -27,7 +27,7 @@ test.each([SEED, SEED + 1])("the sink equals the fleet after history %i", async 
   const [other, connect] = await serve({ fleet: fleet.journal(), feeds: [sink.feed()] });
   const writers = [consumer, other, await start({ fleet: fleet.journal() }), await connect("ann")];
   let restore = fleet.backUp();
-  for (const [step, choice] of fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 400 }).entries()) {
+  for (const [step, choice] of (await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 400 })).entries()) {
     // Writes may be rejected in a failover, or meet a deletion.
     void write(writers[step % 4] as Node, choice, step).catch(() => {});
     await delay(choice % 13);
@@ -49,7 +49,7 @@ test.each([
   ["webhook", false],
   ["handler", true],
 ])("a %s that fails at random, and applies failed calls late, equals the fleet; sweep %s", async (kind, sweep) => {
-  const choices = fc.sample(fc.noBias(fc.nat()), { seed: SEED, numRuns: 5000 });
+  const choices = await fc.sample(fc.noBias(fc.nat()), { seed: SEED, numRuns: 5000 });
   const pick = (count: number): number => (choices.pop() ?? 1) % count;
   const [mirror, fleet, late, deleted] = [new Mirror(), memoryFleet(), [] as Promise<unknown>[], new Set<string>()];
   mirror.gate = (pieces) => {

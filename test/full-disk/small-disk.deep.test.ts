@@ -3,14 +3,13 @@
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
-import { isBuiltin } from "node:module";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Node, createNode, lwwRegister } from "coppice";
 import { levelStorage } from "coppice/level";
 import { lmdbStorage } from "coppice/lmdb";
 import { sqliteStorage } from "coppice/sqlite";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { seeds } from "../../scripts/seeds.mjs";
 import { SmallDisk } from "../checkers/members/small-disk.ts";
@@ -20,7 +19,7 @@ const MIB = 2 ** 20;
 const HANG = { timeout: 60_000, interval: 200 };
 const register = lwwRegister<Uint8Array>();
 const STORAGES = { level: levelStorage, lmdb: lmdbStorage, sqlite: sqliteStorage };
-const ENGINES = (["level", "lmdb", "sqlite"] as const).filter((name) => name !== "sqlite" || isBuiltin("node:sqlite"));
+const ENGINES = ["level", "lmdb", "sqlite"] as const;
 const plans = fc.record({
   diskMib: fc.constantFrom(60, 130),
   valueBytes: fc.constantFrom(20_000, 200_000, 900_000),
@@ -55,13 +54,15 @@ async function put(node: Node, id: string, bytes: Uint8Array): Promise<string> {
   }
 }
 
+const drawn = await Promise.all(
+  seeds(Number(process.env["RUNS"] ?? 1)).map(async (seed) => ({
+    seed,
+    ...(await fc.sample(fc.noBias(plans), { seed, numRuns: 1 }))[0],
+  })),
+);
 const cases = [
   ...ENGINES.flatMap((engine) => [
-    ...seeds(Number(process.env["RUNS"] ?? 1)).map((seed) => ({
-      engine,
-      seed,
-      ...fc.sample(fc.noBias(plans), { seed, numRuns: 1 })[0],
-    })),
+    ...drawn.map((plan) => ({ engine, ...plan })),
     // The timing of LevelDB's compactions decides on the smallest disks, so no plan always succeeds.
     ...(engine === "level" ? [] : [8, 24]).map((diskMib) => ({ engine, seed: 0, diskMib, ...SMALLEST })),
   ]),

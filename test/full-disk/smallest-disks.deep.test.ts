@@ -1,6 +1,5 @@
 // The expected failures on disks below 60 MiB. Each plan fills a real disk with values of 20 kB, restarts the node, and deletes groups.
 import { createHash } from "node:crypto";
-import { isBuiltin } from "node:module";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Node, createNode, lwwRegister } from "coppice";
@@ -124,7 +123,6 @@ test.for([
 ] as const)(
   "known limit: $engine on $diskMib MiB takes writes again, but the last commit of close does not fit",
   async (plan, context) => {
-    context.skip(plan.engine === "sqlite" && !isBuiltin("node:sqlite"), "this Node.js lacks SQLite");
     expectKnownLimit(await whatFails(plan, context), { right: "nothing", today: "close" });
   },
 );

@@ -1,4 +1,4 @@
-// The packages of package.json here, which `npm test` does not install: they are large, and need Node.js 22.
+// The packages of package.json here, which `npm test` does not install: they are large.
 import { join } from "node:path";
 import { runnableFilesOf } from "../support/snippets.ts";
 

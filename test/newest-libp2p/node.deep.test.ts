@@ -1,4 +1,4 @@
-// overLibp2p with the newest libp2p, on a Node.js that it supports.
+// overLibp2p with the newest libp2p.
 import { execFile } from "node:child_process";
 import { mkdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -8,14 +8,12 @@ import { Daemon, coppice, temporaryDirectory } from "../daemon/daemon.test-suppo
 import { NEWEST, ROOT, exampleWith } from "./newest.ts";
 
 const run = promisify(execFile);
-const node =
-  Number.parseInt(process.versions.node) >= 22 ? process.execPath : (process.env["COPPICE_NEWER_NODE"] ?? "");
-const isMissing = NEWEST === "" || node === "";
+const isMissing = NEWEST === "";
 
 test.skipIf(isMissing)("the tests of a lent node pass", { timeout: 400_000 }, async () => {
   const args = [join(ROOT, "node_modules/vitest/vitest.mjs"), "run", "--maxWorkers=1", "--no-color", "libp2p/lent/"];
   const env = { ...process.env, LENT_LIBP2P_FROM: NEWEST, COPPICE_TEST_DEPTH: "full" };
-  const { stdout } = await run(node, args, { cwd: ROOT, env });
+  const { stdout } = await run(process.execPath, args, { cwd: ROOT, env });
   expect(Number(/Tests\s+(\d+) passed/.exec(stdout)?.[1])).toBeGreaterThan(30);
 });
 
@@ -40,5 +38,5 @@ test.skipIf(isMissing)("the example of docs/guides/own-libp2p.md joins a daemon 
     await node.close();
     await libp2p.stop();`;
   await writeFile(join(cwd, "main.mjs"), program);
-  expect((await run(node, ["main.mjs", out], { cwd, timeout: 150_000 })).stdout).toBe("5\n");
+  expect((await run(process.execPath, ["main.mjs", out], { cwd, timeout: 150_000 })).stdout).toBe("5\n");
 });

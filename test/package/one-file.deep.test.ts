@@ -1,7 +1,6 @@
 // A program that is bundled into one file, and runs where no package is installed.
 import { execFile } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -9,10 +8,9 @@ import { build } from "rolldown";
 import { expect, onTestFinished, test } from "vitest";
 
 const root = join(import.meta.dirname, "../..");
-const withSqlite = isBuiltin("node:sqlite") ? process.execPath : (process.env["COPPICE_NEWER_NODE"] ?? "");
 
-async function run(node: string, cwd: string, ...args: string[]): Promise<string> {
-  return (await promisify(execFile)(node, args, { cwd, env: {} })).stdout;
+async function run(cwd: string, ...args: string[]): Promise<string> {
+  return (await promisify(execFile)(process.execPath, args, { cwd, env: {} })).stdout;
 }
 
 /** Returns the folder of the bundle. */
@@ -38,18 +36,18 @@ async function bundle(engine: "level" | "sqlite", name: string): Promise<string>
   return folder;
 }
 
-test.skipIf(withSqlite === "").for(["app.cjs", "app.mjs"])("%s stores in SQLite", async (name) => {
+test.for(["app.cjs", "app.mjs"])("%s stores in SQLite", async (name) => {
   const folder = await bundle("sqlite", name);
   await writeFile(join(folder, "worker.js"), "throw new Error('this file belongs to the application');");
-  for (const starts of ["1\n", "2\n"]) expect(await run(withSqlite, folder, name)).toBe(starts);
+  for (const starts of ["1\n", "2\n"]) expect(await run(folder, name)).toBe(starts);
 });
 
 test("a bundle stores in LevelDB once the manual's script has copied the binaries", async () => {
   const folder = await bundle("level", "app.cjs");
-  expect(await run(process.execPath, folder, "app.cjs")).toContain("Bundling a Node.js program");
+  expect(await run(folder, "app.cjs")).toContain("Bundling a Node.js program");
   const manual = await readFile(join(root, "docs/reference/runtimes.md"), "utf8");
   const script = join(folder, "copy-leveldb.mjs");
   await writeFile(script, /\/\/ copy-leveldb\.mjs[^]*?(?=```)/.exec(manual)?.[0] ?? "");
-  await run(process.execPath, root, script, folder);
-  for (const starts of ["1\n", "2\n"]) expect(await run(process.execPath, folder, "app.cjs")).toBe(starts);
+  await run(root, script, folder);
+  for (const starts of ["1\n", "2\n"]) expect(await run(folder, "app.cjs")).toBe(starts);
 });

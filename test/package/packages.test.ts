@@ -39,7 +39,7 @@ function foreignTypes(file: string, seen = new Set<string>()): Set<string> {
   return found;
 }
 
-test("docs/internals/dependencies.md says of each dependency what it is for, or why it is held back", () => {
+test("docs/internals/dependencies.md says of each dependency what it is for", () => {
   const { dependencies } = JSON.parse(readFileSync(`${root}/package.json`, "utf8")) as {
     dependencies: Record<string, string>;
   };

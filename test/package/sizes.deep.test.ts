@@ -125,6 +125,5 @@ test("only a page that imports attachments loads them, although coppice/react ha
 
 test("a page keeps the modules that are imported only for their effects", async () => {
   const { modules } = await bundlePage(PAIRING, project);
-  for (const name of ["storage/dist/dispose-symbols.js", "replication/dist/transports/libp2p/globals.js"])
-    expect(modules).toContainEqual(expect.stringContaining(`node_modules/coppice/packages/${name}`));
+  expect(modules).toContainEqual(expect.stringContaining("coppice/packages/storage/dist/dispose-symbols.js"));
 });

@@ -59,7 +59,7 @@ async function halfRestored(role: Mover) {
   await expect.poll(() => rows().length, SOON).toBe(4);
   const stoppedAt = (clock.stoppedAt = Date.now());
   await x.connect("memory:/near");
-  await expect.poll(rows, SOON).toEqual(["x:x", "y:mistake", "y:y"]);
+  await expect.poll(() => rows(), SOON).toEqual(["x:x", "y:mistake", "y:y"]);
   const move = (id: string, from: string, list: string) =>
     transact(() => [table.delete([from, id]), table.put({ list, id })], ACK);
   const restoreRest = async (): Promise<void> => {
@@ -146,7 +146,7 @@ test.for([
 test("a client's replaceAll that moves a row is set aside whole", async () => {
   const { held, rows, replaceAll, restoreRest, fence } = await halfRestored("client");
   void replaceAll(["x", "y"].map((id) => ({ list: "y", id }))).catch(() => {});
-  await expect.poll(rows, SOON).toEqual(["y:x", "y:y"]);
+  await expect.poll(() => rows(), SOON).toEqual(["y:x", "y:y"]);
   await fence();
   await restoreRest();
   await expect.poll(() => [rows(), rows(held)], SOON).toEqual([0, 1].map(() => ["x:x", "y:y", "z:z"]));

@@ -1,6 +1,6 @@
 // A user's project outside this repository, with the packed package installed, and the programs that run in it.
-import { execFile, spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -62,17 +62,4 @@ export async function install(): Promise<void> {
 
 export function remove(): void {
   if (kept === undefined) rmSync(project, { recursive: true, force: true, maxRetries: 3 });
-}
-
-/** The Node.js of `COPPICE_NODE_20` and so on. Otherwise it is installed once: from conda-forge, or without micromamba from npm. */
-export async function nodeOf(major: number): Promise<string> {
-  const given = process.env[`COPPICE_NODE_${major}`];
-  if (given !== undefined) return given;
-  if (spawnSync("micromamba", ["--version"]).status !== 0)
-    return (await run("npx", "--yes", "--loglevel=error", `node@${major}`, "-p", "process.execPath")).trim();
-  const prefix = join(root, "node_modules/.cache/coppice-smoke", `node-${major}`);
-  const node = join(prefix, "bin/node");
-  const args = ["create", "--yes", "--prefix", prefix, "--override-channels", "-c", "conda-forge", `nodejs=${major}`];
-  if (!existsSync(node)) await run("micromamba", ...args);
-  return node;
 }

@@ -12,7 +12,7 @@ import { WebSocket } from "ws";
 import { NO_CHROMIUM, findChromium, launchBrowser } from "../browser/chromium.ts";
 import { ACCESS, writeThrough } from "../support/attached-server.ts";
 import { runnableFilesOf } from "../support/snippets.ts";
-import { bin, copyExample, environment, install, nodeOf, project, remove, run } from "./project.ts";
+import { bin, copyExample, environment, install, project, remove, run } from "./project.ts";
 import { unusedPort } from "../support/ports.ts";
 
 const DENO_PERMISSIONS = ["read", "write", "env", "ffi", "sys", "net"].map((name) => `--allow-${name}`);
@@ -37,13 +37,9 @@ test("the optional packages pg and lmdb are not installed", () => {
   expect(["pg", "lmdb"].filter((name) => existsSync(join(project, "node_modules", name)))).toEqual([]);
 });
 
-test.for([20, 22, 24])("Node.js %i", async (major, { annotate }) => {
-  const node = await nodeOf(major);
-  const version = await run(node, "--version");
-  await annotate(version.trim());
-  expect(version).toMatch(new RegExp(`^v${major}\\.`));
-  expect(await runProgram(node)).toMatch(/^passed$/m);
-  expect(await run(node, bin("coppice"), "--version")).toMatch(/\d+\.\d+\.\d+/);
+test("Node.js", async () => {
+  expect(await runProgram(process.execPath)).toMatch(/^passed$/m);
+  expect(await run(process.execPath, bin("coppice"), "--version")).toMatch(/\d+\.\d+\.\d+/);
 });
 
 test("Bun", async () => {

@@ -42,7 +42,7 @@ export class LoopbackProxy implements AsyncDisposable {
       [outgoing, incoming],
     ] as const) {
       this.#sockets.add(socket);
-      socket.on("data", (bytes) => {
+      socket.on("data", (bytes: Buffer) => {
         if (this.#dropsReplies && socket === outgoing) return;
         const allowed = socket === outgoing ? Math.max(0, this.#replyBytesMax - other.bytesWritten) : Infinity;
         if (bytes.length > allowed) socket.pause().unshift(bytes.subarray(allowed));

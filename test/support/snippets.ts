@@ -19,7 +19,7 @@ export function snippetsOf(page: string): Snippet[] {
   }));
 }
 
-/** The TypeScript files of a page as JavaScript, by their new names, because Node.js 20 does not strip types. */
+/** The TypeScript files of a page as JavaScript, by their new names, because browsers do not strip types. */
 export async function runnableFilesOf(page: string): Promise<Map<string, string>> {
   const { transformWithOxc } = await import("vite");
   const files = new Map<string, string>();

@@ -11,10 +11,7 @@ export function temporaryDirectory(name: string): string {
   return path;
 }
 
-/**
- * Removes a directory that a stopping process or its children may still write to. `rmSync` is not enough: in Node.js 20
- * its retries do not list the directory again.
- */
+/** Removes a directory that a stopping process or its children may still write to. */
 export function removeDirectory(path: string): Promise<void> {
   return rm(path, { recursive: true, force: true, maxRetries: 8 });
 }

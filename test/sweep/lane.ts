@@ -16,8 +16,6 @@ const REQUEST_MS = 120_000;
 export interface LaneEnvironment {
   readonly folder: string;
   readonly shim: string;
-  /** The Node.js that runs the workers. */
-  readonly execPath: string;
   readonly patienceMs: number;
 }
 
@@ -96,9 +94,8 @@ export class Lane {
   }
 
   #start(): ChildProcess {
-    const { shim, execPath } = this.#environment;
+    const { shim } = this.#environment;
     const worker = fork(new URL("worker.js", import.meta.url), {
-      execPath,
       execArgv: ["--no-warnings"],
       env: { ...process.env, LD_PRELOAD: shim, SWEEP_ROOT: this.#root, SWEEP_CONTROL: this.#control.path },
       serialization: "advanced",

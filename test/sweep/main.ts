@@ -1,10 +1,9 @@
 // `npm run sweep`: fails each I/O call of a scenario in turn. See "Failing each I/O call" in docs/internals/verification.md.
 import { mkdtempSync, realpathSync, rmSync } from "node:fs";
-import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runCommand } from "../harness/command.ts";
-import { type OptionTable, UsageError, oneOf, readOptions } from "../harness/options.ts";
+import { type OptionTable, oneOf, readOptions } from "../harness/options.ts";
 import { Report } from "../harness/report.ts";
 import { ENGINES, type EngineName } from "./engines.ts";
 import { Lane } from "./lane.ts";
@@ -100,16 +99,12 @@ async function sweepSeries({ options, lanes, report, signal }: Sweep, series: Se
 await runCommand(async (signal) => {
   const options = readOptions("npm run sweep --", TABLE, process.argv.slice(2));
   const all = seriesOf(options);
-  const needsNewer = !isBuiltin("node:sqlite") && all.some(({ engine }) => engine.startsWith("sqlite"));
-  const newer = process.env["COPPICE_NEWER_NODE"];
-  if (needsNewer && !newer) throw new UsageError("SQLite needs Node.js 22.13: set COPPICE_NEWER_NODE to its path");
   const folder = realpathSync(mkdtempSync(join(tmpdir(), "coppice-sweep-")));
   process.on("exit", () => rmSync(folder, { recursive: true, force: true, maxRetries: 8 }));
   const common = { shim: buildShim(folder), patienceMs: options.patience * 1000 };
   const report = new Report(options.verbose);
   for (const engine of new Set(all.map((series) => series.engine))) {
-    const execPath = needsNewer && newer && engine.startsWith("sqlite") ? newer : process.execPath;
-    const lane = (index: number): Lane => new Lane({ ...common, execPath, folder: join(folder, `${index}`) });
+    const lane = (index: number): Lane => new Lane({ ...common, folder: join(folder, `${index}`) });
     const lanes = [lane(0), ...Array.from({ length: options.jobs - 1 }, (_, index) => lane(index + 1))] as const;
     const seed = join(folder, engine);
     await lanes[0].makeSeed(engine, seed);

@@ -1,13 +1,11 @@
 // A slice of `npm run sweep`. The seed chooses its calls.
 import { execFile, spawnSync } from "node:child_process";
-import { isBuiltin } from "node:module";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { firstSeed } from "../../scripts/seeds.mjs";
 
 const MAIN = fileURLToPath(new URL("../dist/sweep/main.js", import.meta.url));
 const hasCompiler = process.platform === "linux" && spawnSync("cc", ["--version"]).status === 0;
-const hasSqlite = isBuiltin("node:sqlite") || Boolean(process.env["COPPICE_NEWER_NODE"]);
 
 const slices = ["level", "lmdb", "sqlite", "sqlite-1"].flatMap((engine) =>
   ["EIO", "ENOSPC", "EMFILE", "KILL"].map((error) => ({ engine, error })),
@@ -15,7 +13,6 @@ const slices = ["level", "lmdb", "sqlite", "sqlite-1"].flatMap((engine) =>
 
 test.for(slices)("$engine survives $error at some of its calls", async ({ engine, error }, { skip }) => {
   skip(!hasCompiler, "it needs cc on Linux");
-  skip(engine.startsWith("sqlite") && !hasSqlite, "it needs node:sqlite");
   const isMain = engine === "level" && error === "EIO";
   const flags = `--engine ${engine} --error ${error} --sample ${isMain ? 12 : 4} --from ${firstSeed()} --patience 30`;
   const output = await new Promise<string>((resolve) => {

@@ -106,7 +106,7 @@ export class CountingProxy implements Disposable {
       else from.pause();
       if (queue[0] !== undefined) timer = setTimeout(deliver, Math.max(0, queue[0].at - performance.now()));
     };
-    from.on("data", (chunk) => {
+    from.on("data", (chunk: Buffer) => {
       for (let offset = 0; offset < chunk.length; offset += SLICE_BYTES) {
         const bytes = chunk.subarray(offset, offset + SLICE_BYTES);
         const startAt = Math.max(this.#freeAt[direction], performance.now());

@@ -1,6 +1,3 @@
-// Brings the globals that libp2p needs and Node.js 20 lacks.
-import "@coppice/replication/libp2p";
-
 /** The little of libp2p that the comparison needs; its packages have the versions of `@coppice/replication`. */
 export interface RawStream {
   send(bytes: Uint8Array): boolean;

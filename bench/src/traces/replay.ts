@@ -73,11 +73,11 @@ function editAutomerge(draft: A.Doc<Text>, patches: readonly Patch[]): void {
 
 async function plainAutomerge(): Promise<Replayed> {
   let doc = A.from<Text>({ text: "" });
-  let changeBytes = 0;
   return {
     edit(patches) {
       doc = A.change(doc, (draft) => editAutomerge(draft, patches));
-      changeBytes += A.getLastLocalChange(doc)?.length ?? 0;
+      // An application that syncs encodes each change.
+      A.getLastLocalChange(doc);
     },
     text: () => doc.text,
     stateBytes: () => A.save(doc).length,

@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ChunkReader } from "./chunks.ts";
 import { type Input, checkUnchanged, chunksOf, surveyInput } from "./input.ts";
@@ -38,20 +38,15 @@ describe("chunks", () => {
 
   test("hold every word exactly once, wherever they are cut", { tags: "deep" }, async () => {
     await fc.assert(
-      fc.asyncProperty(
-        texts,
-        fc.integer({ min: 1, max: 50 }),
-        fc.integer({ min: 1, max: 4 }),
-        async (all, cut, nodes) => {
-          const files = await Promise.all(all.map((text, index) => write(`property-${index}.txt`, text)));
-          const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
-          const input = { files, bytes, chunkBytes: cut, chunks: Math.ceil(bytes / cut) };
-          const expected = new Map<string, number>();
-          for (const text of all) for (const word of words(text)) expected.set(word, (expected.get(word) ?? 0) + 1);
-          expect(await countChunks(input, nodes)).toEqual(expected);
-          expect((await countSequentially(input)).counts).toEqual(expected);
-        },
-      ),
+      fc.property(texts, fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: 4 }), async (all, cut, nodes) => {
+        const files = await Promise.all(all.map((text, index) => write(`property-${index}.txt`, text)));
+        const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
+        const input = { files, bytes, chunkBytes: cut, chunks: Math.ceil(bytes / cut) };
+        const expected = new Map<string, number>();
+        for (const text of all) for (const word of words(text)) expected.set(word, (expected.get(word) ?? 0) + 1);
+        expect(await countChunks(input, nodes)).toEqual(expected);
+        expect((await countSequentially(input)).counts).toEqual(expected);
+      }),
       { numRuns: 150 },
     );
   });

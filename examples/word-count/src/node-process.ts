@@ -26,7 +26,7 @@ async function answer({ id, method, args }: CallMessage): Promise<void> {
     send({ kind: "result", id, result });
     if (method === "stop") {
       isStopped = true;
-      process.disconnect();
+      process.disconnect?.();
     }
   } catch (error) {
     send({ kind: "failed", id, message: describe(error) });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { parseExactJson } from "./exact-json.ts";
 
@@ -38,8 +38,8 @@ describe("parseExactJson", () => {
     }
   });
 
-  test("takes whatever JavaScript writes", () => {
-    fc.assert(
+  test("takes whatever JavaScript writes", async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.double({ noNaN: true, noDefaultInfinity: true }), (value, number) => {
         const text = JSON.stringify([value, number]);
         expect(parseExactJson(text)).toEqual(JSON.parse(text));

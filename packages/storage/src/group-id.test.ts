@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   decodeGroupKey,
@@ -39,8 +39,8 @@ function compareText(a: string, b: string): number {
 }
 
 describe("group keys", () => {
-  it("round-trip, are ASCII without spaces, and sort as the ids do", { tags: "deep" }, () => {
-    fc.assert(
+  it("round-trip, are ASCII without spaces, and sort as the ids do", { tags: "deep" }, async () => {
+    await fc.assert(
       fc.property(groupId, groupId, (a, b) => {
         const [left, right] = [encodeGroupId(a), encodeGroupId(b)];
         expect(decodeGroupKey(left)).toEqual(Array.isArray(a) ? a.map((part) => (part === 0 ? 0 : part)) : a);
@@ -68,7 +68,7 @@ describe("group keys", () => {
     expect(encodeGroupId("x".repeat(510))).toHaveLength(512);
   });
 
-  it("are the only keys that decode", () => {
+  it("are the only keys that decode", async () => {
     for (const key of [
       "",
       "!",
@@ -86,7 +86,7 @@ describe("group keys", () => {
     ]) {
       expect(() => decodeGroupKey(key)).toThrow(expect.objectContaining({ code: "CORRUPT" }));
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string(), (key) => {
         let outcome: unknown;
         try {
@@ -115,9 +115,9 @@ describe("group keys", () => {
 });
 
 describe("what selects a group", () => {
-  it("is its own key, and the prefixes of all ids above it", () => {
+  it("is its own key, and the prefixes of all ids above it", async () => {
     expect(groupKeyPrefixes(encodeGroupId("a!b"))).toEqual([encodeGroupId("a!b")]);
-    fc.assert(
+    await fc.assert(
       fc.property(groupId, (id) => {
         if (typeof id === "string") return;
         const above = [[], ...id.map((_, index) => id.slice(0, index + 1))];
@@ -128,8 +128,8 @@ describe("what selects a group", () => {
 });
 
 describe("the text form", () => {
-  it("round-trips", () => {
-    fc.assert(
+  it("round-trips", async () => {
+    await fc.assert(
       fc.property(groupId, (id) => {
         const read = parseGroupId(formatGroupId(id));
         expect(encodeGroupId(read)).toBe(encodeGroupId(id));

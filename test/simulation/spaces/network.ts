@@ -26,7 +26,6 @@ export interface Gate {
 
 type Handler = (stream: Stream, connection: Connection) => unknown;
 
-await internal("replication/dist/transports/libp2p/globals.js");
 const utils = await internal<{ AbstractStream: new (init: object) => Stream }>(
   "replication/node_modules/@libp2p/utils/dist/src/index.js",
 );

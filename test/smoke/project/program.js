@@ -76,7 +76,7 @@ async function sharesMap() {
 
 setTimeout(() => assert.fail("the program has not ended after two minutes"), 120_000).unref();
 await survivesRestart(`level:${data}/level`);
-if (!process.versions.node.startsWith("20.")) await survivesRestart(`sqlite:${data}/sqlite`);
+await survivesRestart(`sqlite:${data}/sqlite`);
 await sharesMap();
 await servesClients();
 await membersReplicate();

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pnCounter } from "@coppice/crdt";
 import { type Node, createNode } from "@coppice/replication";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { z } from "zod";
 import { defineTable, exportRows, importRows, openTable, unchecked } from "../index.ts";
@@ -79,7 +79,7 @@ const anyColumns = fc.option(fc.shuffledSubarray(columns, { minLength: columns.l
 
 async function checkRoundTrip(numRuns: number): Promise<void> {
   using table = await openTable(node, people);
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.record({ rows: anyRows, options: anyOptions, range: anyRange, order: anyColumns }),
     fc.record({ replace: fc.boolean(), infers: fc.boolean(), chunkBytes: fc.constantFrom(7, 1 << 16) }),
     async ({ rows, options, range, order }, { replace, infers, chunkBytes }) => {

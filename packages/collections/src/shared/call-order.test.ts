@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNode } from "@coppice/replication";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { defineTable, model, openMap, openTable } from "../index.ts";
@@ -61,7 +61,7 @@ describe.for(["owner", "guest"])("calls on a map that are not awaited, as the %s
       () => [map.clear(), plain.clear()],
     ];
     const anyStep = fc.tuple(fc.constantFrom(...calls), fc.constantFrom("a", "b", "c"), fc.nat(99), fc.nat(5));
-    const property = fc.asyncProperty(fc.array(anyStep, { maxLength: 30, size: "max" }), async (steps) => {
+    const property = fc.property(fc.array(anyStep, { maxLength: 30, size: "max" }), async (steps) => {
       const made = [];
       for (const [call, key, value, pause] of steps) {
         made.push(call(key, value));

@@ -24,7 +24,7 @@ export class Guest implements RowService {
     this.#socket = socket;
     this.#requests = new FrameWriter(socket);
     const frames = new FrameReader();
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       try {
         for (const values of frames.read(chunk)) this.#answered(values);
       } catch (error) {

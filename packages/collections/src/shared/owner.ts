@@ -37,7 +37,7 @@ export class Owner {
     this.#guests.add(guest);
     socket.unref();
     const frames = new FrameReader();
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       try {
         for (const values of frames.read(chunk)) this.#answer(guest, values);
       } catch {

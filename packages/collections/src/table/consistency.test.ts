@@ -1,7 +1,7 @@
 // @module-tag deep
 import { Random } from "@coppice/crdt/testing";
 import { pnCounter } from "@coppice/crdt";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   type Query,
@@ -284,7 +284,7 @@ function changeModel(model: Map<string | number, unknown>, step: Step): unknown 
 describe("a table beside a map", () => {
   it("holds the same, in order, also when it is opened again", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(write, { maxLength: 30 }), async (writes) => {
+      fc.property(fc.array(write, { maxLength: 30 }), async (writes) => {
         await using node = await createNode({});
         const table = await openTable(node, users);
         const model = new Map<string | number, unknown>();

@@ -1,6 +1,6 @@
 import { list, orMap, orSet, pnCounter } from "@coppice/crdt";
 import { createNode, createUndoManager } from "@coppice/replication";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { type TableDefinition, defineTable, openTable, transact, unchecked } from "../index.ts";
@@ -118,11 +118,11 @@ it("does not undo a default over a concurrent edit", async () => {
   expect(here.get("ann")).toEqual({ id: "ann", n: 1, plan: "pro" });
 });
 
-it("reports every key as it was given", () => {
+it("reports every key as it was given", async () => {
   const definition = cards as unknown as TableDefinition;
   const text = fc.string({ unit: fc.constantFrom("\0", "\x01", "\x02", "\x05", "\t", "a", "$schema"), minLength: 1 });
   const part = fc.oneof(text, fc.maxSafeInteger());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.tuple(part, part), (key) => {
       expect(keyOfText(definition, keyText(definition, key))).toEqual(key);
     }),

@@ -1,7 +1,7 @@
 // Two versions of a program write to one table.
 import type { StandardSchema } from "@coppice/crdt";
 import { createNode } from "@coppice/replication";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { defineTable, model, openTable, unchecked } from "../index.ts";
@@ -99,7 +99,7 @@ describe("random edits of two versions", () => {
     }
   }
 
-  const property = fc.asyncProperty(fc.array(round, { minLength: 2, maxLength: 3 }), play);
+  const property = fc.property(fc.array(round, { minLength: 2, maxLength: 3 }), play);
   it("all stay", () => fc.assert(property, { numRuns: 2 }));
   it("all stay, in many runs", { tags: "deep" }, () => fc.assert(property, { numRuns: 80 }));
 });

@@ -1,5 +1,5 @@
 // @module-tag deep
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import * as Y from "yjs";
 import type { SteppedDecoder } from "../stepwise/stepwise.ts";
@@ -42,9 +42,9 @@ function updateOf(edits: readonly (readonly [number, number, number])[], gc: boo
   return Y.encodeStateAsUpdate(all);
 }
 
-test.each([true, false])("a document is the same when it is loaded in steps (gc: %s)", (gc) => {
+test.each([true, false])("a document is the same when it is loaded in steps (gc: %s)", async (gc) => {
   const type = yjsDoc(undefined, { gc });
-  fc.assert(
+  await fc.assert(
     fc.property(history, fc.integer({ min: 1, max: 300 }), (edits, stepBytes) => {
       const update = updateOf(edits, gc);
       const atOnce = type.decode(Uint8Array.of(1, ...update));
@@ -110,8 +110,8 @@ function observe(gc: boolean, apply: (state: YjsState, touched: Set<string>) => 
   return { value, stored, clocks, seen: seen.sort(), touched, warning: state.droppedHistory };
 }
 
-test.each([true, false])("an update has the same effects when it is built in steps (gc: %s)", (gc) => {
-  fc.assert(
+test.each([true, false])("an update has the same effects when it is built in steps (gc: %s)", async (gc) => {
+  await fc.assert(
     fc.property(history, fc.boolean(), fc.integer({ min: 1, max: 300 }), (edits, isCollected, stepBytes) => {
       const update = updateOf(edits, isCollected);
       const later = new Y.Doc();

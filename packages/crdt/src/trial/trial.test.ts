@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Actor, createActor } from "../actor.ts";
 import { Writer } from "../codec.ts";
@@ -41,10 +41,10 @@ const STEPS: readonly ((map: MutatorOf<typeof nested>, key: string, n: number) =
   (map) => map.clear(),
 ];
 
-test("a trial shows every change that concurrent events make, and leaves the state as it is", () => {
+test("a trial shows every change that concurrent events make, and leaves the state as it is", async () => {
   const step = fc.tuple(fc.nat(STEPS.length - 1), fc.constantFrom("a", "b"), fc.nat(2));
   const steps = fc.array(step, { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, steps, steps, fc.boolean(), (shared, ours, theirs, isKeyed) => {
       const run = (state: KernelState, actor: number, chosen: typeof shared): Event[] =>
         chosen

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { gCounter, lwwMap } from "@coppice/crdt";
 import { createGroupStore } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { readOutbox } from "../roles/client/stored-outbox.ts";
 import { type BaseNode, type ReplicaOf, createClient, createMemoryNetwork, createNode, saveState } from "../index.ts";
@@ -88,7 +88,7 @@ describe.each(["member", "client", "offline client"])("a %s whose storage is ful
   );
 
   test("keeps what it has acknowledged, and stores the writes of one tick together", { tags: "deep" }, async () => {
-    const property = fc.asyncProperty(fc.array(step, { minLength: 8, maxLength: 20 }), async (steps) => {
+    const property = fc.property(fc.array(step, { minLength: 8, maxLength: 20 }), async (steps) => {
       const { node, disk } = await start(role);
       const groups = new Map(
         await Promise.all(NAMES.map(async (one) => [one, await node.open(["g", one], map)] as const)),

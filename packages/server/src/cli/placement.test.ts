@@ -5,7 +5,6 @@
  */
 import { existsSync } from "node:fs";
 import { cp, mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
-import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gCounter } from "@coppice/crdt";
@@ -24,7 +23,7 @@ interface Flags {
   readonly fresh?: true;
 }
 
-const ENGINES = ["level", "lmdb", ...(isBuiltin("node:sqlite") ? ["sqlite"] : [])];
+const ENGINES = ["level", "lmdb", "sqlite"];
 const POSTGRES = process.env["COPPICE_POSTGRES"] ?? "";
 let root: string;
 let data: string;

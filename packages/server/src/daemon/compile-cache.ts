@@ -5,5 +5,5 @@ import nodeModule from "node:module";
  * Only `NODE_COMPILE_CACHE` enables the cache: in its default place, a shared temporary directory, another user could plant code.
  */
 export function flushCompileCache(): void {
-  if (process.env["NODE_COMPILE_CACHE"]) (nodeModule as { flushCompileCache?(): void }).flushCompileCache?.();
+  if (process.env["NODE_COMPILE_CACHE"]) nodeModule.flushCompileCache();
 }

@@ -296,7 +296,7 @@ describe("editors", () => {
 });
 
 describe("tabs", () => {
-  /** Web Locks, which Node.js 20 lacks. */
+  /** Web Locks that other tests do not share. */
   function stubBrowser(): void {
     const lines = new Map<string, Promise<unknown>>();
     const request = (name: string, { signal }: { signal: AbortSignal }, hold: () => unknown): unknown => {

@@ -1,6 +1,6 @@
 // Links break, slow down and return at random points of `reseal`. If it resolves, it has covered every peer that it was linked to.
 import { setTimeout as delay } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { it } from "vitest";
 import { defineTable, openTable, unchecked } from "../collections/index.ts";
 import { type Node, lwwMap } from "../index.ts";
@@ -24,7 +24,7 @@ const scenario = fc.record({
   steps: fc.array(step, { minLength: 2, maxLength: 8 }),
   returns: fc.boolean(),
 });
-const SCENARIOS = fc.sample(scenario, { seed: Number(process.env["SEED"] ?? 1), numRuns: 60 });
+const SCENARIOS = await fc.sample(scenario, { seed: Number(process.env["SEED"] ?? 1), numRuns: 60 });
 
 async function openData(node: Node, kind: (typeof KINDS)[number], keys: KeyRing) {
   if (kind === "map") {

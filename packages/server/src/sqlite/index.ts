@@ -1,5 +1,5 @@
 /**
- * Storage in SQLite. Needs Node.js 22.13 or later.
+ * Storage in SQLite.
  *
  * @module
  */

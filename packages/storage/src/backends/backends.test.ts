@@ -1,5 +1,4 @@
 import { mkdtemp, rm } from "node:fs/promises";
-import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "vitest";
@@ -36,12 +35,12 @@ backendSuite({
   },
 });
 
-/** Backends with a directory; SQLite only where the runtime has it. */
+/** Backends with a directory. */
 const onDisk: [string, (directory: string) => StorageBackend][] = [
   ["level", levelStorage],
   ["lmdb", lmdbStorage],
+  ["sqlite", sqliteStorage],
 ];
-if (isBuiltin("node:sqlite")) onDisk.push(["sqlite", sqliteStorage]);
 
 for (const [name, make] of onDisk) {
   backendSuite({

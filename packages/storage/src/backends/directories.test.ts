@@ -12,7 +12,6 @@ import {
   truncateSync,
   writeFileSync,
 } from "node:fs";
-import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -34,10 +33,8 @@ interface Engine {
 const engines: Engine[] = [
   { name: "level", make: levelStorage, head: (location) => join(location, "db", "CURRENT") },
   { name: "lmdb", make: lmdbStorage, head: (location) => join(location, "lmdb", "data.mdb") },
+  { name: "sqlite", make: sqliteStorage, head: (location) => join(location, "data.sqlite") },
 ];
-if (isBuiltin("node:sqlite")) {
-  engines.push({ name: "sqlite", make: sqliteStorage, head: (location) => join(location, "data.sqlite") });
-}
 
 let directory: string;
 

@@ -1,5 +1,4 @@
 import { cpSync } from "node:fs";
-import { isBuiltin } from "node:module";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { Op, StorageBackend } from "../backend.ts";
@@ -52,8 +51,8 @@ const places: [string, () => Place | undefined][] = [
   ["a simulated disk", simulated],
   ["level", () => mounted(levelStorage)],
   ["lmdb", () => mounted(lmdbStorage)],
+  ["sqlite", () => mounted(sqliteStorage)],
 ];
-if (isBuiltin("node:sqlite")) places.push(["sqlite", () => mounted(sqliteStorage)]);
 
 const value = crypto.getRandomValues(new Uint8Array(20_000));
 

@@ -38,10 +38,9 @@ const INLINE_BYTES_MAX = 32 * 1024;
 /** That thread writes into one chunk, or the event loop would have to join them; but a claimed length counts only so far. */
 const RATIO_MAX = 64;
 
-// Only newer versions of Node.js have zstd, and the types are those of the oldest supported one.
-const zstd = zlib as unknown as Record<"zstdCompress" | "zstdDecompress", typeof zlib.deflateRaw> &
-  Record<"zstdCompressSync" | "zstdDecompressSync", typeof zlib.deflateRawSync>;
-const inPool = promisify<Uint8Array, zlib.ZlibOptions, Uint8Array>;
+type CoderOptions = Pick<zlib.ZlibOptions, "level" | "chunkSize" | "maxOutputLength">;
+type Coder = (bytes: Uint8Array, options: CoderOptions, done: zlib.CompressCallback) => void;
+const inPool = (coder: Coder) => promisify(coder);
 
 /** CRC-32 (ISO-HDLC) of `bytes`, continued from `seed`. */
 export function crc32(bytes: Uint8Array | string, seed = 0): number {
@@ -50,17 +49,16 @@ export function crc32(bytes: Uint8Array | string, seed = 0): number {
 
 /** Whether this runtime reads and writes `codec`. */
 export function supportsCodec(codec: number): boolean {
-  if (codec === CODEC_ZSTD) return "zstdCompress" in zlib;
-  return codec === CODEC_NONE || codec === CODEC_DEFLATE;
+  return codec === CODEC_NONE || codec === CODEC_DEFLATE || codec === CODEC_ZSTD;
 }
 
 export async function compress(codec: Codec, bytes: Uint8Array): Promise<Uint8Array> {
   const isZstd = codec === CODEC_ZSTD;
   const options = isZstd ? {} : { level: 1 };
   if (bytes.length <= INLINE_BYTES_MAX)
-    return plain((isZstd ? zstd.zstdCompressSync : zlib.deflateRawSync)(bytes, options));
+    return plain((isZstd ? zlib.zstdCompressSync : zlib.deflateRawSync)(bytes, options));
   const chunkSize = bytes.length + INLINE_BYTES_MAX;
-  return plain(await inPool(isZstd ? zstd.zstdCompress : zlib.deflateRaw)(bytes, { ...options, chunkSize }));
+  return plain(await inPool(isZstd ? zlib.zstdCompress : zlib.deflateRaw)(bytes, { ...options, chunkSize }));
 }
 
 /** Fails when the output would exceed `lengthMax`. */
@@ -68,9 +66,9 @@ export async function decompress(codec: Codec, bytes: Uint8Array, lengthMax: num
   const isZstd = codec === CODEC_ZSTD;
   const options = { maxOutputLength: Math.max(1, lengthMax) };
   if (lengthMax <= INLINE_BYTES_MAX)
-    return plain((isZstd ? zstd.zstdDecompressSync : zlib.inflateRawSync)(bytes, options));
+    return plain((isZstd ? zlib.zstdDecompressSync : zlib.inflateRawSync)(bytes, options));
   const chunkSize = Math.min(lengthMax, RATIO_MAX * bytes.length) + INLINE_BYTES_MAX;
-  return plain(await inPool(isZstd ? zstd.zstdDecompress : zlib.inflateRaw)(bytes, { ...options, chunkSize }));
+  return plain(await inPool(isZstd ? zlib.zstdDecompress : zlib.inflateRaw)(bytes, { ...options, chunkSize }));
 }
 
 /** zlib hands out Buffers, whose `slice` shares memory where that of a Uint8Array copies. */

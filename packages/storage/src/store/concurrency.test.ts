@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { StorageBackend } from "../backend.ts";
 import type { GroupStorage } from "./storage-types.ts";
@@ -79,14 +79,14 @@ const history = fc.array(fc.tuple(fc.nat(3), fc.nat(8)), { minLength: 1, maxLeng
 
 it("commits and loads that run at once see whole moments, in memory", async () => {
   await fc.assert(
-    fc.asyncProperty(history, async (actions) => await run(memoryStorage(), actions)),
+    fc.property(history, async (actions) => await run(memoryStorage(), actions)),
     { numRuns: 200 },
   );
 });
 
 it("commits and loads that run at once see whole moments, on disk", async () => {
   await fc.assert(
-    fc.asyncProperty(history, async (actions) => {
+    fc.property(history, async (actions) => {
       const directory = await mkdtemp(join(tmpdir(), "coppice-concurrent-"));
       await run(levelStorage(directory), actions);
       await rm(directory, { recursive: true });

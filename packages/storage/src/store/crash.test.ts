@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { GroupStorage } from "./storage-types.ts";
 import { collect, meta, openStore, record, snapshot } from "./group-store.test-support.ts";
@@ -196,7 +196,7 @@ describe("a power cut at any write", () => {
   it("loses nothing acknowledged, in longer histories", { tags: "deep" }, async () => {
     const step = fc.constantFrom<Step>(...alphabet, "sync", "other", "append", "both");
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 14 }), fc.boolean(), async (steps, sync) => {
+      fc.property(fc.array(step, { minLength: 5, maxLength: 14 }), fc.boolean(), async (steps, sync) => {
         await everyCut(await run(["create", ...steps], sync));
       }),
       { numRuns: 30 },

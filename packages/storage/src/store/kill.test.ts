@@ -2,7 +2,6 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
-import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -86,13 +85,7 @@ async function round(uri: string, acknowledged: number[], afterMs: number): Prom
 /** A PostgreSQL server for tests; `.ci/run` starts one. */
 const server = process.env["COPPICE_POSTGRES"] ?? "";
 const bucket = process.env["COPPICE_S3"] ?? "";
-const schemes = [
-  "level",
-  "lmdb",
-  ...(isBuiltin("node:sqlite") ? ["sqlite"] : []),
-  ...(server === "" ? [] : ["postgres"]),
-  ...(bucket === "" ? [] : ["s3"]),
-];
+const schemes = ["level", "lmdb", "sqlite", ...(server === "" ? [] : ["postgres"]), ...(bucket === "" ? [] : ["s3"])];
 
 function address(scheme: string, directory: string): string {
   if (scheme === "postgres") return `${server}?schema=kill_${process.pid}`;

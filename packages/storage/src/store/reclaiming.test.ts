@@ -5,7 +5,6 @@
  */
 import { randomBytes } from "node:crypto";
 import { cpSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
-import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Level } from "level";
@@ -118,7 +117,7 @@ test("level does not compact for a small deletion", async () => {
   expect(readdirSync(join(path, "db")).filter((name) => name.endsWith(".ldb"))).toEqual([]);
 });
 
-test.skipIf(!isBuiltin("node:sqlite")).for([false, true])("sqlite shrinks (file of a release: %s)", async (isOld) => {
+test.for([false, true])("sqlite shrinks (file of a release: %s)", async (isOld) => {
   const path = folder();
   if (isOld) {
     const { DatabaseSync } = process.getBuiltinModule("node:sqlite") as SqliteModule;

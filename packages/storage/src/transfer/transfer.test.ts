@@ -1,8 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
-import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { exportGroups, type ExportOptions, resumeExport, type TransferProgress } from "./export.ts";
 import type { GroupStorage } from "../store/storage-types.ts";
@@ -83,7 +82,7 @@ describe("export and import", () => {
     const backends = [
       levelStorage(join(directory, "level")),
       lmdbStorage(join(directory, "lmdb")),
-      ...(isBuiltin("node:sqlite") ? [sqliteStorage(join(directory, "sqlite"))] : []),
+      sqliteStorage(join(directory, "sqlite")),
       writeBehind(levelStorage(join(directory, "behind")), { autoSaveMs: "never" }),
       new SimulatedDisk().backend(),
       memoryStorage(),
@@ -356,7 +355,7 @@ describe("export and import", () => {
 
   it("never throw anything untyped at garbage", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), async (garbage) => {
+      fc.property(fc.uint8Array({ maxLength: 200 }), async (garbage) => {
         const { store } = await openStore();
         const header = (await bytesOf(store)).subarray(0, 8);
         const input = stream(new Uint8Array(Buffer.concat([header, garbage])));

@@ -1,5 +1,5 @@
 import { encodeGroupId } from "@coppice/storage";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Identity, RightsEnvironment } from "../access/permissions/rights.ts";
 import { Login } from "./login.ts";
@@ -57,7 +57,7 @@ test("a narrower credential counts without a pause, although rechecks keep overt
   expect(level()).toBe("read");
 });
 
-test("no order of renewals, rechecks and answers undoes a revocation or loses it", { tags: "deep" }, () => {
+test("no order of renewals, rechecks and answers undoes a revocation or loses it", { tags: "deep" }, async () => {
   const actions = fc.constantFrom("present", "recheck", "revoke", "read", "answer", "answer", "fail");
   const steps = fc.array(fc.tuple(actions, fc.nat()), { maxLength: 30, size: "max" });
   const property = fc.property(fc.nat(3), steps, fc.boolean(), (overtaken, schedule, isRefusal) => {
@@ -89,7 +89,7 @@ test("no order of renewals, rechecks and answers undoes a revocation or loses it
     for (let left = 20; left > 0; left--, ask()) answer(calls.at(-1)?.read ?? revoked);
     expect([calls.length, level()]).toEqual([0, isRefusal ? undefined : "read"]);
   });
-  fc.assert(property, { numRuns: 1000 });
+  await fc.assert(property, { numRuns: 1000 });
 });
 
 test.for(["precedes", "follows", "fails after"])("a first decision is repeated if a renewal %s it", (order) => {

@@ -1,6 +1,6 @@
 import { parseActor } from "@coppice/crdt";
 import { type Digest, encodeGroupId } from "@coppice/storage";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { GroupRows, VACANT } from "./group-rows.ts";
 import { emptyMeta } from "./group.ts";
@@ -14,9 +14,9 @@ describe("removed rows", () => {
   it(
     "finds each group by its key whatever was removed before, and gives the places of those to others",
     { tags: "deep" },
-    () => {
+    async () => {
       const steps = fc.array(fc.record({ key: fc.nat(60), isRemoved: fc.boolean() }), { maxLength: 300 });
-      fc.assert(
+      await fc.assert(
         fc.property(steps, (taken) => {
           const rows = new GroupRows();
           const model = new Map<string, number>();

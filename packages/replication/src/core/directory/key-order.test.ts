@@ -1,12 +1,12 @@
 import { encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { KeyOrder } from "./key-order.ts";
 
-it("finds the rows below an id, whatever was added and removed in which order", () => {
+it("finds the rows below an id, whatever was added and removed in which order", async () => {
   const id = fc.array(fc.integer({ min: 0, max: 20 }), { minLength: 1, maxLength: 3 });
   const step = fc.record({ id, isAdded: fc.boolean(), looks: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), id, (steps, prefix) => {
       const keys: string[] = [];
       const rows = new Map<string, number>();

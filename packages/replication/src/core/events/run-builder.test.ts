@@ -1,5 +1,5 @@
 import { type Actor, createActor } from "@coppice/crdt";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { RunBuilders } from "./run-builder.ts";
 import { Run, RunWalk } from "./run.ts";
@@ -17,9 +17,9 @@ const events = fc.array(
 );
 
 describe("a run", () => {
-  it("reads as it was built, from anywhere to anywhere, by a builder that served before", () => {
+  it("reads as it was built, from anywhere to anywhere, by a builder that served before", async () => {
     const builders = new RunBuilders();
-    fc.assert(
+    await fc.assert(
       fc.property(events, fc.integer({ min: 1, max: 1e9 }), fc.nat(), fc.nat(), (made, firstSeq, a, b) => {
         const builder = builders.take();
         let time = 0;

@@ -34,7 +34,7 @@ const types = [map, gCounter];
 let directory: string;
 let nodes: BaseNode[];
 
-/** Web Locks, which Node.js 20 lacks. */
+/** Web Locks that other tests do not share. */
 function locks(): unknown {
   const lines = new Map<string, Promise<unknown>>();
   return {

@@ -8,7 +8,6 @@ import { abortQuietly } from "./abort-quietly.ts";
 import { onBulkBytes } from "./carrier.ts";
 import { KeepAlive } from "./keep-alive.ts";
 import { BATCH_BYTES, OutgoingFrames } from "./outgoing-frames.ts";
-import { batchWindowUpdates } from "./window-updates.ts";
 import {
   CREDIT_BYTES,
   decodeCredit,
@@ -81,7 +80,6 @@ export class Channel {
     this.#stream = stream;
     this.#connection = connection;
     this.#events = events;
-    batchWindowUpdates(stream);
     onBulkBytes(connection, stream, () => this.keepAlive.heard(false));
     stream.addEventListener("message", (event) => this.#onMessage(event));
     stream.addEventListener("drain", () => this.#onDrain());

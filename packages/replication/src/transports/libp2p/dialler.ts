@@ -329,7 +329,6 @@ export class Dialler {
     // Results of an earlier dial do not count for this one.
     this.#options.wasEncrypted(endpointOf(target.address));
     const { signal } = attempt;
-    // Not `AbortSignal.any` with `AbortSignal.timeout`: Node.js 20 garbage-collects such a timeout before it fires.
     const timer = unref(setTimeout(() => attempt.abort(new Error("the dial timed out")), DIAL_MS_MAX));
     this.#dial(target, signal).then(
       (link) => {

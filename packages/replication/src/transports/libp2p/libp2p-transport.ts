@@ -1,5 +1,4 @@
 // The transport over a libp2p node that it creates: its options, and that node's start and stop.
-import "./globals.ts";
 import type { ConnectionGater } from "@libp2p/interface";
 import type { Multiaddr } from "@multiformats/multiaddr";
 import type { Libp2p } from "libp2p";

@@ -1,5 +1,4 @@
 import { writeSecret } from "../../basics/secrets.ts";
-import "./globals.ts";
 import {
   generateKeyPair,
   generateKeyPairFromSeed,

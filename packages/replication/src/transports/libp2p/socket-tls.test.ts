@@ -42,8 +42,9 @@ it("small frames are not answered with a window update each", async () => {
   }
   // The second byte of a header of yamux is its type.
   const updates = write.mock.calls.filter(([bytes]) => bytes[1] === 1);
+  expect(write.mock.calls.length).toBeGreaterThanOrEqual(50);
   write.mockRestore();
-  expect(updates).toHaveLength(1);
+  expect(updates).toEqual([]);
 });
 
 it("what is no TCP socket is encrypted all the same", async () => {
@@ -72,7 +73,7 @@ it("a peer may begin the handshake before its protocol was accepted", async () =
     },
     read() {},
   });
-  tcp.on("data", (bytes) => {
+  tcp.on("data", (bytes: Buffer) => {
     const skipped = Math.min(answer, bytes.length);
     answer -= skipped;
     if (skipped < bytes.length) duplex.push(bytes.subarray(skipped));

@@ -1,5 +1,4 @@
 /** The parts of a libp2p node in Node.js. Same names as `stack-browser.ts`. A lent node loads none of them. */
-import "./globals.ts";
 import { noise } from "@libp2p/noise";
 import { tcp } from "@libp2p/tcp";
 import { webSockets } from "@libp2p/websockets";

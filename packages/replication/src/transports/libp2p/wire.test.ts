@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { FRAME_BYTES_MAX } from "../../transport.ts";
 import {
@@ -47,12 +47,12 @@ function outcomeOf(decode: () => boolean): boolean {
 const plain = (frames: readonly Frame[]): [number, number[]][] => frames.map(({ type, body }) => [type, [...body]]);
 
 describe("frames", () => {
-  it("come out as they went in, however the bytes are cut", () => {
+  it("come out as they went in, however the bytes are cut", async () => {
     const frame = fc.record({
       type: fc.constantFrom(FrameType.data, FrameType.data, FrameType.hello),
       body: fc.uint8Array({ maxLength: 300 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(frame), fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1 }), (frames, sizes) => {
         expect(plain(read(encode(frames), sizes))).toEqual(plain(frames));
       }),
@@ -86,10 +86,10 @@ describe("frames", () => {
     expect(() => read(header, [HEADER_BYTES])).toThrow(WireError);
   });
 
-  it("end in nothing but frames or a WireError for any bytes", () => {
+  it("end in nothing but frames or a WireError for any bytes", async () => {
     const isFrame = ({ type, body }: Frame): boolean =>
       type >= FrameType.hello && type <= FrameType.bye && body.length <= FRAME_BYTES_MAX;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.integer({ min: 1, max: 50 }), (bytes, size) => {
         expect(outcomeOf(() => read(bytes, [size]).every(isFrame))).toBe(true);
       }),
@@ -123,14 +123,14 @@ describe("a hello", () => {
     expect(decodeHello(hello).incarnation).toBeUndefined();
   });
 
-  it("throws a WireError or parses, whatever the bytes", () => {
+  it("throws a WireError or parses, whatever the bytes", async () => {
     const valid = encodeHello(incarnation, ["/ip4/127.0.0.1/tcp/1"]);
     const mutated = fc.tuple(fc.nat(valid.length - 1), fc.nat(255), fc.nat(valid.length)).map(([at, value, end]) => {
       const bytes = Uint8Array.from(valid);
       bytes[at] = value;
       return bytes.subarray(0, end);
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(mutated, fc.uint8Array({ maxLength: 100 })), (bytes) => {
         expect(outcomeOf(() => decodeHello(bytes).addresses.length <= 16)).toBe(true);
       }),

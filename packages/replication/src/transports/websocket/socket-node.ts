@@ -1,4 +1,4 @@
-// The WebSocket of Node.js: that of `ws`, since Node 20 has none. Same names as `socket-browser.ts`.
+// The WebSocket of Node.js: that of `ws`, which has the options that the built-in one lacks. Same names as `socket-browser.ts`.
 import { inflateRawSync } from "node:zlib";
 import { WebSocket } from "ws";
 import { FRAME_BYTES_MAX } from "../../transport.ts";

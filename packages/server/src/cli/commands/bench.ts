@@ -115,11 +115,8 @@ async function startDaemon(data: string, args: readonly string[], signal: AbortS
     child.kill("SIGTERM");
     await ended;
   };
-  // The timer keeps the signal alive: within `AbortSignal.any`, Node.js 20 garbage-collects an `AbortSignal.timeout`.
-  const timeout = new AbortController();
-  setTimeout(() => timeout.abort(), READY_MS_MAX).unref();
   try {
-    const limit = AbortSignal.any([signal, timeout.signal]);
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(READY_MS_MAX)]);
     for await (const line of createInterface({ input: child.stdout, signal: limit })) {
       const {
         event,

@@ -58,37 +58,23 @@ class Client {
 
 const INCREMENT = JSON.stringify({ type: "gcounter", operations: [{ op: "increment" }], value: true });
 const TO = "/v1/groups/a/operations";
-/** There an upgrade with a body ends its connection, so a connection cannot carry several. */
-const PARSES_BODIES = Number.parseInt(process.versions.node, 10) >= 26;
 
-test.runIf(!PARSES_BODIES)(
-  "an upgrade that is not known is ignored, in each request of a connection",
-  { tags: "deep" },
-  async () => {
-    // It counts as one connection all the time.
-    const client = new Client(await serve({ limits: { connectionsPerAddressMax: 2 } }));
-    for (let count = 1; count <= 12; count += 2) {
-      await client.send(client.text("GET", "/v1/ready"));
-      await client.heard(/^HTTP\/1.1 200 [^]*}$/);
-      await client.send(client.text("POST", TO, { body: INCREMENT }), count);
-      await client.heard(new RegExp(`^HTTP/1.1 200 [^]*"value":${count}}$`));
-      await client.send(client.text("POST", TO, { body: INCREMENT, isChunked: true }), count);
-      await client.heard(new RegExp(`^HTTP/1.1 200 [^]*"value":${count + 1}}$`));
-    }
-  },
-);
+test("an upgrade that is not known is ignored, in each request of a connection", { tags: "deep" }, async () => {
+  // It counts as one connection all the time.
+  const client = new Client(await serve({ limits: { connectionsPerAddressMax: 2 } }));
+  for (let count = 0; count < 6; count++) {
+    await client.send(client.text("GET", "/v1/ready"));
+    expect(await client.heard(/}$/)).toMatch(/^HTTP\/1.1 200 /);
+  }
+});
 
-test("what follows a request whose upgrade is ignored is answered, or the connection ends", async () => {
+test("a request with a body whose upgrade is ignored is answered, and its connection ends", async () => {
   const client = new Client(await serve());
   const first = client.text("POST", TO, { body: INCREMENT });
   const rest = client.text("POST", TO, { body: INCREMENT, headers: [], isChunked: true });
-  const ended = PARSES_BODIES && once(client.socket, "end");
+  const ended = once(client.socket, "end");
   await client.send(first + rest + rest);
-  await client.heard(
-    PARSES_BODIES
-      ? /^HTTP\/1.1 200 [^]*connection: close[^]*"value":1}$/i
-      : /"value":1}HTTP\/1.1 200 [^]*"value":2}HTTP\/1.1 200 [^]*"value":3}$/,
-  );
+  await client.heard(/^HTTP\/1.1 200 [^]*connection: close[^]*"value":1}$/i);
   await ended;
 });
 
@@ -98,11 +84,11 @@ test.each([
   { status: 417, path: TO, body: INCREMENT, headers: [...H2C, "Expect: other"] },
 ])("the same holds after the status $status", async ({ status, path, ...request }) => {
   const client = new Client(await serve());
-  const ended = PARSES_BODIES && once(client.socket, "end");
+  const ended = once(client.socket, "end");
   await client.send(client.text("POST", path, request) + client.text("POST", TO, { body: INCREMENT, headers: [] }));
-  const heard = await client.heard(PARSES_BODIES ? /\r\n\r\n/ : /"value":1}$/);
+  const heard = await client.heard(/\r\n\r\n/);
   expect(heard).toMatch(`HTTP/1.1 ${status} `);
-  expect(/connection: close/i.test(heard)).toBe(PARSES_BODIES);
+  expect(heard).toMatch(/connection: close/i);
   await ended;
 });
 

@@ -3,7 +3,7 @@ import { FileSpace } from "./file-space.ts";
 
 export type Row = Record<string, unknown>;
 
-// `node:sqlite` came with Node.js 22.5; the types are those of the oldest supported version.
+// The part of `node:sqlite` that is used, with rows and values of any type.
 export interface Statement {
   run(...values: unknown[]): { readonly changes: number | bigint };
   get(...values: unknown[]): Row | undefined;

@@ -1,5 +1,4 @@
 import { access, constants, copyFile, rm, stat } from "node:fs/promises";
-import { isBuiltin } from "node:module";
 import { dirname, join } from "node:path";
 import { lockLocation, prepareDirectory, type SecretFiles, secretFiles, sideText } from "#platform";
 import {
@@ -26,12 +25,11 @@ import { type SqliteConnection, connect } from "./connection.ts";
 import { syncedFileOf } from "./synced-commits.ts";
 
 /**
- * Returns a SQLite backend in the directory `location`. It needs `node:sqlite` (Node.js 22.13 or later), and runs on a
+ * Returns a SQLite backend in the directory `location`. It uses `node:sqlite`, and runs on a
  * worker thread. If that crashes, operations in flight fail with `IO`, and the next one restarts it. In a bundled
  * program, it runs on the calling thread.
  *
- * Throws `INVALID_OPTIONS`. `open` fails with `LOCKED` if another process has the file open, and with `IO` without
- * `node:sqlite`.
+ * Throws `INVALID_OPTIONS`. `open` fails with `LOCKED` if another process has the file open.
  */
 export function sqliteStorage(location: string, options: object = {}): StorageBackend {
   if (typeof location !== "string" || location === "") {
@@ -95,10 +93,6 @@ class SqliteBackend extends StorageBackend {
   }
 
   protected override async doOpen(): Promise<void> {
-    if (!isBuiltin("node:sqlite")) {
-      const advice = "it needs Node.js 22.13 or later";
-      throw new StorageError("IO", `${this.name}: this runtime has no node:sqlite: ${advice}`);
-    }
     const path = await prepareDirectory(this.#location, "data.sqlite");
     const unlock = await lockLocation(this.#location);
     try {

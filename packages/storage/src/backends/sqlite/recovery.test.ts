@@ -5,7 +5,6 @@
  */
 import { randomBytes } from "node:crypto";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -16,7 +15,7 @@ import { sqliteStorage } from "./index.ts";
 
 const put = (key: string, bytes: number): Op => ({ op: "put", key, value: randomBytes(bytes) });
 
-describe.skipIf(!isBuiltin("node:sqlite"))("SQLite", () => {
+describe("SQLite", () => {
   it.for([
     ["400k", 500],
     ["4m", 100_000],

@@ -1,6 +1,5 @@
 import { execFileSync } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -48,13 +47,7 @@ it("refuses bad options", () => {
   }
 });
 
-it.skipIf(isBuiltin("node:sqlite"))("says what it needs where there is no node:sqlite", async () => {
-  const failure = { code: "IO", message: expect.stringMatching(/no node:sqlite: it needs Node.js 22\.13/) };
-  await expect(sqliteStorage(directory).open()).rejects.toMatchObject(failure);
-});
-
-// Node.js 20 has no node:sqlite.
-describe.skipIf(!isBuiltin("node:sqlite"))("the thread of a SQLite backend", () => {
+describe("the thread of a SQLite backend", () => {
   /** Makes the thread end as a crash does. */
   const crash = async (): Promise<void> => void (await threads.at(-1)?.terminate());
 

@@ -5,10 +5,9 @@
  */
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
-import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { Op, StorageBackend } from "../../backend.ts";
 import { SmallDisk } from "../small-disk.test-support.ts";
@@ -53,7 +52,7 @@ function largeContents(count: number, bytes: number): Contents {
   );
 }
 
-describe.skipIf(!isBuiltin("node:sqlite"))("the tables of SQLite", () => {
+describe("the tables of SQLite", () => {
   it("agree with a model under writes of any size, before, during and after the migration", async () => {
     const value = fc.constantFrom(0, 1, 900, 901, 5000, 300_000).map((bytes) => new Uint8Array(randomBytes(bytes)));
     const [key, log, seq] = [fc.constantFrom("a", "b", "c"), fc.constantFrom("x", "y"), fc.nat(3)];
@@ -64,7 +63,7 @@ describe.skipIf(!isBuiltin("node:sqlite"))("the tables of SQLite", () => {
       fc.record({ op: fc.constant("truncate"), log, from: seq, upto: seq }),
     );
     const ops = fc.array(op, { minLength: 10, maxLength: 30 });
-    const property = fc.asyncProperty(ops, ops, fc.nat(10), async (former, later, migrateAt) => {
+    const property = fc.property(ops, ops, fc.nat(10), async (former, later, migrateAt) => {
       const path = folder();
       const contents: Contents = new Map();
       for (const each of former) apply(contents, each);

@@ -49,10 +49,8 @@ export class SqliteThread {
   }
 
   private constructor(worker: URL, path: string) {
-    // What the process was started with, such as `--input-type`, is not for a file. Node.js 22 would print a warning
-    // about `node:sqlite` from the thread, past the log of the process. Deno rejects this flag.
-    const execArgv = "Deno" in globalThis ? [] : ["--disable-warning=ExperimentalWarning"];
-    this.#worker = new Worker(worker, { name: "coppice-sqlite", workerData: { path }, execArgv });
+    // What the process was started with, such as `--input-type`, is not for a file.
+    this.#worker = new Worker(worker, { name: "coppice-sqlite", workerData: { path }, execArgv: [] });
     this.#worker.unref();
     this.#worker.on("message", (answer: Answer) => this.#settle(answer));
     this.#worker.on("error", (error: unknown) => this.#fail(new Error("the SQLite thread crashed", { cause: error })));

@@ -1,4 +1,3 @@
-import "../globals.ts";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { serviceCapabilities } from "@libp2p/interface";

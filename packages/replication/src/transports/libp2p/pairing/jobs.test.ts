@@ -1,6 +1,6 @@
 // Random histories of daemons that invite thousands of jobs. The nodes exchange their standings, and the test carries their rolls.
 import { createGroupStore, memoryStorage } from "@coppice/storage";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { NodeInternals } from "../../../roles/member/node-internals.ts";
 import type { Node } from "../../../roles/member/node.ts";
@@ -69,7 +69,7 @@ test(
   "jobs take a bounded room and are never missed, and every decision reaches every member",
   { tags: "deep" },
   async () => {
-    const property = fc.asyncProperty(fc.array(fc.noBias(STEP), { minLength: 14, maxLength: 20 }), async (history) => {
+    const property = fc.property(fc.array(fc.noBias(STEP), { minLength: 14, maxLength: 20 }), async (history) => {
       using clock = stoppedClock();
       await using cluster = new Cluster();
       for (const daemon of cluster.daemons) await cluster.run(daemon);

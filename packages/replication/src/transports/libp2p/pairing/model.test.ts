@@ -1,5 +1,5 @@
 // Random histories of devices whose clocks jump between 1970 and the far future.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
 import { World } from "./world.test-support.ts";
 
@@ -19,7 +19,7 @@ function pick(peers: Iterable<string>, index: number): string {
 
 test("linked devices agree, whatever any of them did", async () => {
   const steps = histories("pair", "pair", "broken", "meet", "meet", "remove", "remove", "restart", "leave");
-  const property = fc.asyncProperty(steps, async (history) => {
+  const property = fc.property(steps, async (history) => {
     const world = new World();
     const peers: string[] = [];
     while (peers.length < 6) peers.push(await world.add());
@@ -43,43 +43,40 @@ test("linked devices agree, whatever any of them did", async () => {
 });
 
 test("a removal holds unless a later pairing knew of it", async () => {
-  const property = fc.asyncProperty(
-    histories("remove", "remove", "pair", "pair", "meet", "restart"),
-    async (history) => {
-      const world = new World();
-      const [phone, ...members] = [await world.add(), await world.add(), await world.add(), await world.add()];
-      for (const member of members) await world.pair(phone, member);
-      await world.settle();
-      const heard = new Map(members.map((member) => [member, new Set<number>()]));
-      const open = new Set<number>();
-      for (const [step, { kind, x, y, clock }] of history.entries()) {
-        vi.setSystemTime(clock);
-        const [one, other] = [pick(members, x), pick(members, y)];
-        const known = heard.get(one) as Set<number>;
-        if (kind === "restart") await world.restart(one);
-        else if (kind === "meet" && one !== other) {
-          await world.meet(one, other);
-          for (const removal of heard.get(other) ?? []) known.add(removal);
-          heard.set(other, new Set(known));
-        } else if (kind === "remove" && world.roll(one).admits(phone)) {
-          await world.remove(one, phone);
-          for (const set of [known, open]) set.add(step);
-        } else if (kind === "pair" && world.roll(one).isRemoved(phone)) {
-          await world.pair(one, phone);
-          for (const removal of known) open.delete(removal);
-        }
+  const property = fc.property(histories("remove", "remove", "pair", "pair", "meet", "restart"), async (history) => {
+    const world = new World();
+    const [phone, ...members] = [await world.add(), await world.add(), await world.add(), await world.add()];
+    for (const member of members) await world.pair(phone, member);
+    await world.settle();
+    const heard = new Map(members.map((member) => [member, new Set<number>()]));
+    const open = new Set<number>();
+    for (const [step, { kind, x, y, clock }] of history.entries()) {
+      vi.setSystemTime(clock);
+      const [one, other] = [pick(members, x), pick(members, y)];
+      const known = heard.get(one) as Set<number>;
+      if (kind === "restart") await world.restart(one);
+      else if (kind === "meet" && one !== other) {
+        await world.meet(one, other);
+        for (const removal of heard.get(other) ?? []) known.add(removal);
+        heard.set(other, new Set(known));
+      } else if (kind === "remove" && world.roll(one).admits(phone)) {
+        await world.remove(one, phone);
+        for (const set of [known, open]) set.add(step);
+      } else if (kind === "pair" && world.roll(one).isRemoved(phone)) {
+        await world.pair(one, phone);
+        for (const removal of known) open.delete(removal);
       }
-      await world.settle();
-      const expected = open.size > 0 ? members : world.view(pick(members, 0));
-      for (const member of members) expect(world.view(member)).toEqual(expected);
-    },
-  );
+    }
+    await world.settle();
+    const expected = open.size > 0 ? members : world.view(pick(members, 0));
+    for (const member of members) expect(world.view(member)).toEqual(expected);
+  });
   await fc.assert(property, RUNS);
 });
 
 test("the members are those that the owner paired and did not remove", async () => {
   const steps = histories("add", "add", "meet", "meet", "meet", "lose", "stranger", "sneak", "return", "restart");
-  const property = fc.asyncProperty(steps, async (history) => {
+  const property = fc.property(steps, async (history) => {
     const world = new World();
     const members = new Set([await world.add()]);
     const outsiders = new Set<string>();

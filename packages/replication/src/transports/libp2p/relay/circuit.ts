@@ -2,7 +2,6 @@
 import type { Stream } from "@libp2p/interface";
 import { unref } from "#platform";
 import { abortQuietly } from "../abort-quietly.ts";
-import { batchWindowUpdates } from "../window-updates.ts";
 
 /** How long one side may take to finish after the other has ended. */
 const LINGER_MS = 5_000;
@@ -34,7 +33,6 @@ export class Circuit {
   }
 
   #forward(from: Stream, to: Stream): void {
-    batchWindowUpdates(from);
     // In a microtask: yamux ignores a pause from within `resume`, and `drain` comes before the write buffer is sent.
     const regulate = (): void =>
       queueMicrotask(() =>

@@ -1,5 +1,4 @@
 // A relay: its options, start and stop.
-import "../globals.ts";
 import type { Connection } from "@libp2p/interface";
 import { secretsIn, unref } from "#platform";
 import type { MetricsRegistry } from "../../../basics/metrics.ts";

@@ -1,4 +1,3 @@
-import "../globals.ts";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { circuitRelayServer } from "@libp2p/circuit-relay-v2";

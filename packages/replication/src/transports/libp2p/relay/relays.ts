@@ -1,5 +1,4 @@
 // A device's side of relays: keeps a reservation at each, and dials through them.
-import "../globals.ts";
 import { abortable, backoffMs } from "@coppice/storage/basics";
 import { type CircuitRelayTransportComponents, circuitRelayTransport } from "@libp2p/circuit-relay-v2";
 import { type Connection, type Stream, type Transport, serviceDependencies } from "@libp2p/interface";
@@ -16,7 +15,6 @@ import { dialAlone } from "../node.ts";
 import { isRelayed } from "../reach.ts";
 import type { RelayClient, RelayClientFactory, RelayEvents } from "../relay-client.ts";
 import type { Relays } from "../relays-option.ts";
-import { batchWindowUpdates } from "../window-updates.ts";
 import { HOP_PROTOCOL, STOP_PROTOCOL } from "./hop-message.ts";
 import { Liveness } from "./liveness.ts";
 import { reserve } from "./reservation.ts";
@@ -123,7 +121,6 @@ class Client implements RelayClient {
 
   start(node: Libp2p): void {
     this.#node = node;
-    node.addEventListener("connection:open", ({ detail }) => this.#onOpen(detail));
     for (const [id, addresses] of this.#configured) void this.#keep(id, addresses, node.peerId.toString());
   }
 
@@ -147,12 +144,6 @@ class Client implements RelayClient {
   stop(): void {
     this.#node = undefined;
     for (const cancel of this.#cancels) cancel();
-  }
-
-  /** A window update for each heartbeat of a link would be a third of what an idle pair sends to the relay. */
-  #onOpen({ remoteAddr }: Connection): void {
-    const relay = this.#connected.get(peerOf(relayOf(remoteAddr)) ?? "")?.connection;
-    for (const stream of relay?.streams.filter(isCircuit) ?? []) batchWindowUpdates(stream);
   }
 
   get #isRunning(): boolean {

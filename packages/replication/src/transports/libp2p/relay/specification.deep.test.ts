@@ -1,5 +1,4 @@
 // The relay and its client against nodes that speak circuit relay v2 byte by byte.
-import "../globals.ts";
 import { publicKeyFromProtobuf } from "@libp2p/crypto/keys";
 import { noise } from "@libp2p/noise";
 import { tcp } from "@libp2p/tcp";
