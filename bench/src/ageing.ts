@@ -6,12 +6,11 @@
 import { parseArgs } from "node:util";
 import { ROWS } from "./ageing/rows.ts";
 import { SEALED_SYSTEMS, SYSTEMS } from "./ageing/system.ts";
-import { installPeers, runOnPeersNode } from "./peers/install.ts";
+import { installPeers } from "./peers/install.ts";
 import { SECTION_OPTIONS, choose, runSections } from "./replication/sections.ts";
 
 installPeers();
 // The clients of all systems run in this process, so it needs the Node.js that all of them support.
-runOnPeersNode();
 
 const command = parseArgs({ options: { ...SECTION_OPTIONS, systems: { type: "string" } }, allowPositionals: true });
 const systems = [...SYSTEMS, ...SEALED_SYSTEMS];

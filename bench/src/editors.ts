@@ -7,12 +7,11 @@ import { parseArgs } from "node:util";
 import { automergePause, yjsPause } from "./editors/pauses.ts";
 import { SYSTEMS } from "./editors/system.ts";
 import { crowd, manyDocuments } from "./editors/typing.ts";
-import { installPeers, runOnPeersNode } from "./peers/install.ts";
+import { installPeers } from "./peers/install.ts";
 import { listing, readableAfterKill } from "./peers/many-maps.ts";
 import { SECTION_OPTIONS, choose, runSections } from "./replication/sections.ts";
 
 installPeers();
-runOnPeersNode();
 
 const options = { ...SECTION_OPTIONS, systems: { type: "string" }, scale: { type: "string", default: "1" } } as const;
 const command = parseArgs({ options, allowPositionals: true });

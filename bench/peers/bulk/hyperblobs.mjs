@@ -1,5 +1,4 @@
 // Hyperblobs on one Hypercore, which replicates with its own encryption over a plain loopback socket. There is no DHT.
-// package.json fixes the version of fs-native-extensions, because 1.6.0 crashes on Node.js 20.
 import { once } from "node:events";
 import { createReadStream } from "node:fs";
 import net from "node:net";

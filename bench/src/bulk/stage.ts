@@ -52,7 +52,7 @@ export class Stage implements AsyncDisposable {
 
   /** Resolves to a new process for an end, once it has loaded its modules. */
   async start(): Promise<Worker> {
-    const worker = new Worker(new URL(`${this.system}-main.js`, import.meta.url), process.execPath, this.timeoutMs);
+    const worker = new Worker(new URL(`${this.system}-main.js`, import.meta.url), this.timeoutMs);
     this.add(worker);
     // Every command gets an answer.
     await worker.ask("nothing");

@@ -16,8 +16,7 @@ let pauseMs = 0;
 let looking: NodeJS.Timeout | undefined;
 
 function threadMs(): number {
-  // Node.js 24 has it, on which the servers run.
-  const { user, system } = (process as unknown as { threadCpuUsage(): NodeJS.CpuUsage }).threadCpuUsage();
+  const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;
 }
 

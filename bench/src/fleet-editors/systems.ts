@@ -6,7 +6,6 @@ import { chmodSync, existsSync, readFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { NODE } from "../peers/install.ts";
 import { PEERS_FOLDER } from "../peers/system.ts";
 import { COMMAND, cpuMsOf, firstLine, stop } from "../servers.ts";
 
@@ -83,7 +82,7 @@ export async function systemsOn({ postgres, redisPort }: Services): Promise<Edit
 
 async function startServer(args: readonly string[], token: string): Promise<EditorServer> {
   const env = { ...process.env, COPPICE_TOKEN: token };
-  const child = spawn(NODE, args, { env, stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn(process.execPath, args, { env, stdio: ["ignore", "pipe", "inherit"] });
   const { url } = JSON.parse(await firstLine(child, (line) => line.includes('"event":"ready"'))) as { url: string };
   const kill = (): Promise<void> => stop(child, "SIGKILL");
   return { url: url.replace("http", "ws"), pid: child.pid ?? 0, kill, [Symbol.asyncDispose]: kill };

@@ -3,7 +3,6 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Worker } from "../replication/worker.ts";
-import { NODE } from "./install.ts";
 import type { SystemName } from "./system.ts";
 
 /** A host's process, and the maps that it has stored. */
@@ -23,7 +22,7 @@ export class Cluster implements AsyncDisposable {
 
   /** A fresh process with the system's modules loaded. */
   async start(name: SystemName): Promise<Worker> {
-    const worker = new Worker(new URL("worker-main.js", import.meta.url), NODE);
+    const worker = new Worker(new URL("worker-main.js", import.meta.url));
     this.#workers.push(worker);
     await worker.ask("load", { name });
     return worker;

@@ -1,11 +1,8 @@
 // Installs the other systems when they are first needed, so that nobody else waits for them.
-import { execSync, spawnSync } from "node:child_process";
-import { existsSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { execSync } from "node:child_process";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { PEERS_FOLDER } from "./system.ts";
-
-/** The Node.js that every system supports, and that all of them run on. */
-export const NODE: string = fileURLToPath(new URL("node_modules/node/bin/node", PEERS_FOLDER));
 
 export function installPeers(): void {
   const manifest = readFileSync(new URL("package.json", PEERS_FOLDER), "utf8");
@@ -17,10 +14,4 @@ export function installPeers(): void {
     stdio: ["ignore", 2, 2],
   });
   writeFileSync(stamp, manifest);
-}
-
-/** Runs this program again on that Node.js and ends with its status, unless it runs there already. */
-export function runOnPeersNode(): void {
-  if (realpathSync(process.execPath) === realpathSync(NODE)) return;
-  process.exit(spawnSync(NODE, ["--expose-gc", ...process.argv.slice(1)], { stdio: "inherit" }).status ?? 1);
 }

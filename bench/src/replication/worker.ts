@@ -10,13 +10,9 @@ export class Worker {
   readonly #child: ChildProcess;
   readonly #answerMsMax: number;
 
-  constructor(
-    file: URL = new URL("worker-main.js", import.meta.url),
-    execPath: string = process.execPath,
-    answerMsMax: number = ANSWER_MS_MAX,
-  ) {
+  constructor(file: URL = new URL("worker-main.js", import.meta.url), answerMsMax: number = ANSWER_MS_MAX) {
     this.#answerMsMax = answerMsMax;
-    this.#child = fork(fileURLToPath(file), { execPath, execArgv: ["--expose-gc"] });
+    this.#child = fork(fileURLToPath(file), { execArgv: ["--expose-gc"] });
   }
 
   get pid(): number {

@@ -102,7 +102,7 @@ export class ValueTable {
     const [key, given] = [columns.join(), columns.map(() => "?").join()];
     const isKey = `(${key}) = (${given})`;
     this.#sql = {
-      // Node.js 22 makes NULL of an empty value that has no memory of its own.
+      // `node:sqlite` may make NULL of an empty value that has no memory of its own.
       setSmall: `INSERT INTO ${name} VALUES (${given}, ifnull(?, x'')) ON CONFLICT DO UPDATE SET value = excluded.value WHERE ${IS_SMALL}`,
       setLarge: `INSERT OR REPLACE INTO ${name} VALUES (${given}, last_insert_rowid())`,
       read: `SELECT value FROM ${name} WHERE ${isKey}`,
