@@ -29,7 +29,8 @@ export function hasNothingToFetch(linked: Iterable<Peer>): boolean {
 
 function owed({ requests, progress }: Peer): number {
   const unlisted = progress.open.reduce((sum, [, { lead }]) => sum + lead, 0);
-  return Math.max(unlisted, requests.listed.size + requests.offers.size + requests.open + requests.deferred.size);
+  const { listed, offers, open, deferred, decoding } = requests;
+  return Math.max(unlisted, listed.size + offers.size + open + deferred.size + decoding);
 }
 
 /**

@@ -13,6 +13,8 @@ export class PeerRequests {
   readonly brought: Set<string> = new Set();
   /** Groups of which events were ignored because they came too fast. */
   readonly deferred: Set<string> = new Set();
+  /** Large states that have come from it, and are being decoded. */
+  decoding = 0;
   /** When a part of any response last arrived. */
   progressAt: number = Number.NEGATIVE_INFINITY;
   /** Groups whose response did not bring what the peer said it had, with the time. */

@@ -39,6 +39,7 @@ export class LargeStates {
     // One at a time: the next comparison finds what only this one has.
     if (this.#joining.has(group)) return true;
     this.#joining.set(group, []);
+    peer.requests.decoding++;
     this.#core.steps.add(this.#decode(peer, group, engine, state, decoding));
     return true;
   }
@@ -53,6 +54,7 @@ export class LargeStates {
       this.#refuse(peer, group, error);
     } finally {
       this.#joining.delete(group);
+      peer.requests.decoding--;
     }
     for (const then of postponed) then();
   }

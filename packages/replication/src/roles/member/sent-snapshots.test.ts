@@ -53,6 +53,15 @@ test("the groups arrive, and the source decodes none", async () => {
   for (const [index, first] of texts.entries()) expect(await valueOf(copy, index)).toEqual({ first });
 });
 
+test("a copy has not caught up while it decodes a large state in steps", async () => {
+  await using grove = new Grove();
+  const first = "text ".repeat(200_000);
+  await restartedSource(grove, [first]);
+  const copy = await grove.start("copy", ["source"], { limits: { stepBytesMax: 1024 } });
+  await copy.caughtUp();
+  expect(await valueOf(copy, 0)).toEqual({ first });
+});
+
 test("a group is decoded if something else waits for it during the read", async () => {
   await using grove = new Grove();
   const phases: string[] = [];
