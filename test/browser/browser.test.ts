@@ -188,7 +188,7 @@ describeInEngines("storage", (engine) => {
 
   it("a page is told that a peer could not be reached, as far as a browser tells", async () => {
     const address = "/ip4/127.0.0.1/tcp/1/ws";
-    const reason = "the WebSocket did not open, and browsers do not reveal why";
+    const reason = "the WebSocket did not open, and does not reveal why";
     expect(await call(page, "dial", address)).toBe(`could not reach ${address}: ${reason}`);
   });
 

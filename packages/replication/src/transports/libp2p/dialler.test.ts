@@ -91,7 +91,7 @@ test("a peer that keeps hanging up causes one notice, and is rarely dialled once
 
 test.each([
   ["/ip4/127.0.0.1/tcp/1", "the connection was closed before it was established"],
-  ["/ip4/127.0.0.1/tcp/1/ws", "the WebSocket did not open, and browsers do not reveal why"],
+  ["/ip4/127.0.0.1/tcp/1/ws", "the WebSocket did not open, and does not reveal why"],
 ])("a failure of %s that is only an event is put into words", async (address, reason) => {
   const never = new Promise<never>(() => {});
   const dialler = new Dialler({

@@ -460,12 +460,11 @@ export class Dialler {
       const message = `the certificate of ${where} is not valid yet: its clock is over an hour ahead of this node's; set the wrong clock, then restart that peer`;
       return new ReplicationError("CLOCK_SKEW", message, { cause: error });
     }
-    // All that a browser tells a page is an event. libp2p also reports the reset of a TCP connection as one.
-    if (problem.includes("[object ")) {
-      problem = /\/wss?(\/|$)/.test(where)
-        ? "the WebSocket did not open, and browsers do not reveal why"
-        : "the connection was closed before it was established";
-    }
+    // The standard WebSocket reports a failure only as an event. libp2p also reports the reset of a TCP connection as one.
+    const isEvent = problem.includes("[object ");
+    if (/\/wss?(\/|$)/.test(where) && (isEvent || name === "ConnectionFailedError"))
+      problem = "the WebSocket did not open, and does not reveal why";
+    else if (isEvent) problem = "the connection was closed before it was established";
     if (isOtherPeer(error)) problem = "another peer responds there";
     // What answers there does not speak our way: another program, or a node of a network with another key.
     else if (name === "EncryptionFailedError" || name === "TimeoutError") {
