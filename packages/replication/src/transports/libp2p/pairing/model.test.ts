@@ -106,6 +106,8 @@ test("the members are those that the owner paired and did not remove", async () 
         outsiders.add(stranger);
       } else if (kind === "sneak" && world.areLinked(member, phone)) await pair(member, phone);
       else if (kind === "return") {
+        // See the limit below.
+        if (lost.size > 1) await world.settle([...members]);
         // It clears its list first. Some members may not even have heard of its removal.
         for (const peer of world.roll(phone).members()) await world.remove(phone, peer);
         const host = [...members].find((peer) => world.roll(peer).isRemoved(phone)) ?? "";
@@ -119,4 +121,19 @@ test("the members are those that the owner paired and did not remove", async () 
     for (const member of members) expect(world.view(member)).toEqual([...members].toSorted());
   });
   await fc.assert(property, RUNS);
+});
+
+// A limit: a removal also overrules what the removed device has decided, and that is concurrent with the return.
+test.fails("a device returns before all members have heard that its remover was removed too", async () => {
+  const world = new World();
+  const [phone, host, remover, other] = [await world.add(), await world.add(), await world.add(), await world.add()];
+  for (const member of [host, remover, other]) await world.pair(member, phone);
+  await world.settle();
+  await world.remove(remover, phone);
+  await world.settle([host, remover, other]);
+  await world.remove(host, remover);
+  for (const peer of world.roll(phone).members()) await world.remove(phone, peer);
+  await world.pair(host, phone);
+  await world.settle();
+  expect(world.view(host)).toEqual([phone, host, other]);
 });
