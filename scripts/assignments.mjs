@@ -2,8 +2,8 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { join, relative } from "node:path";
 import { Visitor, parseSync } from "oxc-parser";
-import { SyntaxKind } from "typescript/unstable/ast";
-import { API } from "typescript/unstable/sync";
+import { SyntaxKind } from "typescript/ast";
+import { API } from "typescript/sync";
 
 const METHODS = new Set([SyntaxKind.MethodDeclaration, SyntaxKind.MethodSignature]);
 const SETTERS = new Set(["Object.assign", "Object.defineProperty", "Reflect.set"]);
@@ -22,10 +22,10 @@ export function replacedMethods(root, projects) {
   const api = new API({ cwd: root });
   try {
     return api
-      .updateSnapshot({ openProjects: projects })
+      .createSnapshot({ openProjects: projects })
       .getProjects()
-      .flatMap(({ rootFiles, checker }) =>
-        rootFiles.flatMap((file) =>
+      .flatMap(({ parsedCommandLine, checker }) =>
+        parsedCommandLine.fileNames.flatMap((file) =>
           targetsOf(readFileSync(file, "utf8"))
             .filter((target) => isOwnMethod(symbolOf(checker, file, target)))
             .map(({ code }) => `${relative(root, file).replaceAll("\\", "/")}: ${code}`),

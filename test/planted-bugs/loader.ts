@@ -1,4 +1,5 @@
-// A module loader hook that plants one fault. Runs on the loader's own thread.
+// A module loader hook that plants one fault.
+import { registerHooks } from "node:module";
 import type { PlantedBug } from "./bugs.ts";
 
 export interface Planting extends PlantedBug {
@@ -6,27 +7,17 @@ export interface Planting extends PlantedBug {
   readonly markFile?: string;
 }
 
-let planted: Planting | undefined;
-
-export function initialize(bug: Planting): void {
-  planted = bug;
-}
-
-interface Loaded {
-  readonly format: string;
-  readonly source: string | Uint8Array;
-}
-
-export async function load(
-  url: string,
-  context: unknown,
-  nextLoad: (url: string, context: unknown) => Promise<Loaded>,
-): Promise<Loaded> {
-  const loaded = await nextLoad(url, context);
-  if (planted === undefined || !url.endsWith(`/${planted.file}`)) return loaded;
-  const { source } = loaded;
-  const text = typeof source === "string" ? source : new TextDecoder().decode(source);
-  return { ...loaded, source: plant(text, planted) + markingCode(planted) };
+/** Plants a bug in the modules that are loaded from now on. */
+export function plantOnLoad(bug: Planting): void {
+  registerHooks({
+    load(url, context, nextLoad) {
+      const loaded = nextLoad(url, context);
+      if (!url.endsWith(`/${bug.file}`)) return loaded;
+      const { source } = loaded;
+      const text = typeof source === "string" ? source : new TextDecoder().decode(source);
+      return { ...loaded, source: plant(text, bug) + markingCode(bug) };
+    },
+  });
 }
 
 function markingCode({ markFile }: Planting): string {

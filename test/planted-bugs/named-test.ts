@@ -37,15 +37,21 @@ export async function failureOf(bug: PlantedBug, test: NamedTest): Promise<strin
 
 /** The option of Node.js that registers the loader in the process that vitest starts for the test. */
 function plantingOption(data: Planting): string {
-  const args = JSON.stringify(["./loader.js", import.meta.url, { data }]);
-  const source = `import { register } from "node:module"; register(...${args});`;
+  const loader = JSON.stringify(import.meta.resolve("./loader.js"));
+  const source = `import { plantOnLoad } from ${loader}; plantOnLoad(${JSON.stringify(data)});`;
   return `--import=data:text/javascript,${encodeURIComponent(source)}`;
 }
 
 async function runTest({ file, name }: NamedTest, planting: Planting): Promise<TestResult> {
   // A test must draw the same inputs in every run. At this depth it imports the built packages, and skips no variation.
   Object.assign(process.env, { SEED: "1", COPPICE_TEST_DEPTH: "full", NODE_OPTIONS: plantingOption(planting) });
-  const testNamePattern = new RegExp(`^${name.replaceAll(/\W/g, "\\$&")}$`);
+  // Vitest puts " > " between the names of a suite and its test.
+  const testNamePattern = new RegExp(
+    `^${name
+      .split(" ")
+      .map((word) => word.replaceAll(/\W/g, "\\$&"))
+      .join(" (?:> )?")}$`,
+  );
   const vitest = await startVitest("test", [file], { root: ROOT, watch: false, reporters: [{}], testNamePattern });
   const modules = vitest.state.getTestModules().filter(({ project }) => !REPEATS.has(project.name));
   const [error] = modules.flatMap((each) => each.errors());

@@ -1,5 +1,5 @@
 // Runs in a process of its own: plants the fault it is sent, then runs seeds until one notices, or the test that it names.
-import { register } from "node:module";
+import { plantOnLoad } from "./loader.ts";
 import type { PlantedBug } from "./bugs.ts";
 
 /** What it takes to notice a fault. */
@@ -33,7 +33,7 @@ async function run({ bug, firstSeed, seedsMax }: Task): Promise<Catch> {
     const failure = await failureOf(bug, bug.test);
     return { oracle: failure === undefined ? undefined : bug.test.file, message: failure ?? "" };
   }
-  register("./loader.js", import.meta.url, { data: bug });
+  plantOnLoad(bug);
   // Only now, so that every module passes through the hook.
   const runSeed = await worldsOf(bug);
   const search = Array.from({ length: seedsMax }, (_, index) => index + 1);

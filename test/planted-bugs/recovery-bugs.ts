@@ -37,7 +37,7 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
     "clients/protocol/writes/bundles",
     'if (fates.includes("fails"))',
     "if (false)",
-    byTest("deletions.deep", "'p>q x bad, -p' leaves 'p.x p.y r.w'; restart: false"),
+    byTest("deletions.deep", "p>q x bad, -p leaves p.x p.y r.w; restart: false"),
   ),
   bug(
     "order: a server takes a write although it has dropped the one before it",

@@ -216,8 +216,20 @@ test.each(Object.entries(VIEWS))(
       type: "ormap",
       operations: [{ path: [{ key: "c", type: "gcounter" }], op: "increment" }],
     });
+    /** A key gets a second type only from a member that has not seen the first. */
+    const writeConcurrently = async (one: Operation, name: string) => {
+      const other = await serve({}, { transport: network.transport(name) });
+      const result = await clientOf([other]).write("m", { type: "ormap", operations: [one] });
+      await other.node.connect("memory:/a");
+      await other.node.leave();
+      return result;
+    };
     for (let round = 0; round < 100; round++) {
-      const { sessionToken } = await writing.write("m", { operations: [operation(), operation()] });
+      const operations = [operation(), operation()] as const;
+      const { sessionToken } = await writing.write("m", { operations }).catch((error: { code?: string }) => {
+        if (error.code !== "TYPE_CONFLICT") throw error;
+        return writeConcurrently(operations[0], `other-${round}`);
+      });
       const { value } = await client.read("m", { sessionToken });
       await shows(map, value);
       const path = pick([key()], [key(), key()], [key(), key(), key()]);
