@@ -29,7 +29,9 @@ export function serveAlias(node: HostNode, alias: () => Promise<PrivateKey>): Pr
 
 /** libp2p passes on only the message of this error, which differs between TLS and Noise. */
 export function isOtherPeer(error: unknown): boolean {
-  return error instanceof Error && /unexpected peer|does not match expected remote identity/i.test(error.message);
+  return (
+    error instanceof Error && /unexpected peer|does not match expected remote (identity|peer id)/i.test(error.message)
+  );
 }
 
 /** Connects to the peer that an address names, or to one that proves to have that alias. */
