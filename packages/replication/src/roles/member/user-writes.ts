@@ -53,10 +53,21 @@ export class UserWrites {
     return this.#admission?.room;
   }
 
-  /** Calls `write` once the heap has room for a request of so many bytes, also one without a user. Rejects with `MEMORY_SHORT`. */
-  withRoom<Result>(id: GroupId, bytes: number, signal: AbortSignal, write: () => Promise<Result>): Promise<Result> {
+  /**
+   * Calls `write` once the heap has room for a request of so many bytes, also one without a user. Rejects with `MEMORY_SHORT`.
+   * Throws `WRITE_REFUSED` for a user whose own data fills the heap, because no wait would help.
+   */
+  withRoom<Result>(
+    user: User | undefined,
+    id: GroupId,
+    bytes: number,
+    signal: AbortSignal,
+    write: () => Promise<Result>,
+  ): Promise<Result> {
     const admission = this.#admission;
-    return admission?.admitsNow(bytes) === false ? admission.run(id, bytes, signal, write) : write();
+    if (admission?.admitsNow(bytes) !== false) return write();
+    if (user !== undefined) this.#raise(user, id, this.accounts?.judgeWait(user));
+    return admission.run(id, bytes, signal, write);
   }
 
   /** The value for a response. Throws `MEMORY_SHORT`. */

@@ -159,7 +159,7 @@ async function apply(
     try {
       const review = context.userWrites.review(user, body.length, () => id);
       if (review !== undefined) await review;
-      return await context.userWrites.withRoom(id, body.length, admitting, () =>
+      return await context.userWrites.withRoom(user, id, body.length, admitting, () =>
         withDeadline(context, WAIT_MS, update),
       );
     } finally {

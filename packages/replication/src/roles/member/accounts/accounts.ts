@@ -171,6 +171,11 @@ export class Accounts implements Budgets {
     return room.fits(decoded) ? undefined : NO_MEMORY;
   }
 
+  /** The objection to a write that would have to wait for memory. */
+  judgeWait(user: User): Objection | undefined {
+    return this.memory.isFilledBy(this.ledger.of(user.id)) ? NO_MEMORY : undefined;
+  }
+
   /** The objection to decoding a message of an editor, or the body of a request. */
   judgeDecoding(format: DocumentBytes, bytes: Uint8Array): Objection | undefined {
     return this.#judgeBytes(format, bytes, (memoryBytes) => room.fits(memoryBytes));
