@@ -21,6 +21,10 @@ test("the deletions of paired devices spare exactly the work that they have not 
   expect(report).toMatch(/, copy [1-9]/);
 });
 
+test("open with recreate succeeds if a deletion arrives while the group is loaded", () => {
+  expect(simulate("--devices", "--from", "467091", "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");
+});
+
 test("every change reaches its feed, and no key expires early", () => {
   const report = simulate("--feeds", "--from", String(firstSeed()), "--seeds", "30");
   expect(report).toContain("30 of 30 seeds, 0 violations");
