@@ -9,7 +9,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { createNode, gCounter } from "coppice";
+import { createNode, gCounter, memoryStorage } from "coppice";
 import { startGateway } from "coppice/http";
 import { levelStorage } from "coppice/level";
 import { type Server, firstLine, onAnswer, cpuMsOf, startDaemon, stop } from "./servers.ts";
@@ -80,7 +80,7 @@ async function startWatched(): Promise<WatchedServer> {
 }
 
 async function serveWatched(): Promise<void> {
-  const node = await createNode({ types: [gCounter] });
+  const node = await createNode({ storage: memoryStorage(), types: [gCounter] });
   const gateway = await startGateway({ node, types: [gCounter], tokens: new Map([[WATCHED_TOKEN, "write"]]) });
   process.stdin.on("data", () => {
     globalThis.gc?.();
@@ -212,7 +212,7 @@ function show(name: string, { perSecond, p50Ms, p99Ms, serverMs, generatorMs }: 
 }
 
 async function main(data: string): Promise<void> {
-  console.log(`${CONNECTIONS} connections, one request at a time on each, durability "log"\n`);
+  console.log(`${CONNECTIONS} connections, one request at a time on each, default durability\n`);
   const bare = await startBare();
   show("bare node:http, the same bytes", await load(bare, 1));
   await bare.stop();

@@ -7,6 +7,7 @@ import {
   createNode,
   encodeGroupId,
   lwwMap,
+  memoryStorage,
   sealedLog,
 } from "coppice";
 import { createKey, sealed } from "coppice/sealed";
@@ -45,7 +46,12 @@ class Lab implements AsyncDisposable {
     const transport = this.#network.transport(name);
     const send = transport.send.bind(transport);
     if (isCounted) transport.send = (link, frame) => ((this.sent += frame.length), send(link, frame));
-    const node = await createNode({ types: [sealedLog, map.type, typing.type], transport, peerExchange: false });
+    const node = await createNode({
+      types: [sealedLog, map.type, typing.type],
+      storage: memoryStorage(),
+      transport,
+      peerExchange: false,
+    });
     this.#nodes.push(node);
     return node;
   }

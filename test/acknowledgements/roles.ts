@@ -4,7 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { abortable } from "@coppice/storage/basics";
 import { memoryFleet } from "@coppice/storage/fleet";
-import { type Node, type NodeOptions, type StorageBackend, createMemoryNetwork, createNode } from "coppice";
+import {
+  type Node,
+  type NodeOptions,
+  type StorageBackend,
+  createMemoryNetwork,
+  createNode,
+  memoryStorage,
+} from "coppice";
 import { checkRows } from "coppice/collections";
 import { levelStorage } from "coppice/level";
 import { sharedTabs } from "coppice/tabs";
@@ -100,7 +107,14 @@ export class Stage {
   }
 
   async start(options: NodeOptions): Promise<Node> {
-    const node = await createNode({ types: TYPES, heartbeatMs: 100, syncIntervalMs: 200, onNotice() {}, ...options });
+    const node = await createNode({
+      types: TYPES,
+      ...(options.fleet === undefined && { storage: memoryStorage() }),
+      heartbeatMs: 100,
+      syncIntervalMs: 200,
+      onNotice() {},
+      ...options,
+    });
     this.#nodes.push(node);
     return node;
   }

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { gCounter, orMap, struct } from "@coppice/crdt";
 import { createNode } from "@coppice/replication";
 import { libp2pTransport } from "@coppice/replication/libp2p";
-import { createGroupStore, exportGroups, importGroups } from "@coppice/storage";
+import { createGroupStore, exportGroups, importGroups, memoryStorage } from "@coppice/storage";
 import { levelStorage } from "@coppice/storage/level";
 import { backendSuite } from "@coppice/storage/testing";
 import { findChromium, Profile, tabOf } from "./chromium.ts";
@@ -158,7 +158,7 @@ describeInEngines("storage", (engine) => {
     { tags: "deep" },
     async () => {
       const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0/ws"], allow: "any" });
-      await using node = await createNode({ types: [words], transport });
+      await using node = await createNode({ types: [words], storage: memoryStorage(), transport });
       const [peer = ""] = node.addresses();
       const replica = await node.open(["w", 1], words);
       replica.mutate((group) => group.total.increment(1));
@@ -173,7 +173,7 @@ describeInEngines("storage", (engine) => {
 
   it("several tabs are one member, which takes in what each had stored for itself", { tags: "deep" }, async () => {
     const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0/ws"], allow: "any" });
-    await using node = await createNode({ types: [words], transport });
+    await using node = await createNode({ types: [words], storage: memoryStorage(), transport });
     const [peer = ""] = node.addresses();
     for (const place of ["app-1", "app-2"]) await call(page, "count", place, "alone");
     const tabs = [await newPage(), await newPage()];

@@ -1,7 +1,7 @@
 // Compressed and resumed downloads in real browsers, through nginx where it is installed.
 import { once } from "node:events";
 import { type AddressInfo, type Socket, connect, createServer } from "node:net";
-import { createNode } from "coppice";
+import { createNode, memoryStorage } from "coppice";
 import { startGateway, webSocketClients } from "coppice/http";
 import { yjsDoc } from "coppice/yjs";
 import { expect, it, onTestFinished } from "vitest";
@@ -44,7 +44,7 @@ async function countingProxy() {
 async function serve(origin: string) {
   const [type, clients, line] = [yjsDoc(), webSocketClients(), await countingProxy()];
   const access = { identify: (id: string) => ({ id, rules: { write: ["note"] } }) };
-  const node = await createNode({ types: [type], clients, access });
+  const node = await createNode({ types: [type], storage: memoryStorage(), clients, access });
   onTestFinished(() => node.close());
   const port = isInstalled("nginx") ? await unusedPort() : undefined;
   const tokens = new Map([[TOKEN, "admin" as const]]);

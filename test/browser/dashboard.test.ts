@@ -3,7 +3,7 @@
 import { readFile } from "node:fs/promises";
 import { type Server, createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { type Value, builtinTypes, createNode, lwwRegister, pnCounter } from "coppice";
+import { type Value, builtinTypes, createNode, lwwRegister, memoryStorage, pnCounter } from "coppice";
 import { checkRows, defineTable, openTable, unchecked } from "coppice/collections";
 import { mountDashboard, webSocketClients } from "coppice/http";
 import { webSocketTransport } from "coppice/websocket";
@@ -149,11 +149,22 @@ describe.skipIf(executable === undefined)(name, () => {
     onTestFinished(() => server.close().closeAllConnections());
     const checks = [checkRows(cards, ({ after }) => (after?.done === true ? `${after.title} is not done` : undefined))];
     const access = { identify: (id: string) => ({ id, rules: { write: [["cards"]] } }), checks };
-    await using node = await createNode({ types, access, clients: webSocketClients().attach(server) });
+    await using node = await createNode({
+      types,
+      storage: memoryStorage(),
+      access,
+      clients: webSocketClients().attach(server),
+    });
     await mountDashboard(server, { node, token });
     const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
     const transport = webSocketTransport([`ws://${host}/v1/link`]);
-    await using client = await createNode({ types, credential: "<b>ann</b>", transport, onNotice: () => {} });
+    await using client = await createNode({
+      types,
+      storage: memoryStorage(),
+      credential: "<b>ann</b>",
+      transport,
+      onNotice: () => {},
+    });
     const table = await openTable(client, cards, { partition: "web" });
     for (const id of ["c0", 12, -3]) table.put({ project: "web", id, title: markup });
     table.put({ project: "web", id: "c1", title: markup, done: true });
@@ -203,10 +214,16 @@ describe.skipIf(executable === undefined)(name, () => {
     const server = createServer((_request, response) => response.end()).listen(0, "127.0.0.1");
     onTestFinished(() => server.close().closeAllConnections());
     const access = { identify: (id: string) => ({ id, rules: { write: [["tasks"]] } }) };
-    await using node = await createNode({ types: builtinTypes, access, clients: webSocketClients().attach(server) });
+    await using node = await createNode({
+      types: builtinTypes,
+      storage: memoryStorage(),
+      access,
+      clients: webSocketClients().attach(server),
+    });
     await mountDashboard(server, { node, token });
     const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
     await using client = await createNode({
+      storage: memoryStorage(),
       credential: "ann",
       transport: webSocketTransport([`ws://${host}/v1/link`]),
     });

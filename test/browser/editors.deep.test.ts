@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { type Level, type Node, createNode } from "coppice";
+import { type Level, type Node, createNode, memoryStorage } from "coppice";
 import { automergeDoc } from "coppice/automerge";
 import { startGateway, webSocketClients } from "coppice/http";
 import { yjsDoc } from "coppice/yjs";
@@ -86,6 +86,7 @@ describe.skipIf(executable === undefined)(title, { timeout: 600_000 }, () => {
     const clients = webSocketClients();
     server = await createNode({
       types,
+      storage: memoryStorage(),
       clients,
       access: { identify: (id) => ({ id }), decide: ({ id }, groups) => groups.map(() => levels.get(id) ?? "write") },
     });

@@ -1,5 +1,5 @@
 // Small edits of a large group cost a browser's storage about their own size.
-import { createNode, lwwMap } from "coppice";
+import { createNode, lwwMap, memoryStorage } from "coppice";
 import { startGateway, webSocketClients } from "coppice/http";
 import { randomBytes } from "node:crypto";
 import { describe, expect, it } from "vitest";
@@ -24,7 +24,7 @@ describe.skipIf(executable === undefined)("a large group in shared tabs (needs C
     const address = await files.listen();
     const [type, clients] = [lwwMap<Uint8Array>(), webSocketClients()];
     const access = { identify: (id: string) => ({ id, rules: { write: ["map"] } }) };
-    await using node = await createNode({ types: [type], clients, access });
+    await using node = await createNode({ types: [type], storage: memoryStorage(), clients, access });
     const group = await node.open("map", type);
     await group.mutate((map) => {
       for (let key = 0; key < 1000; key++) map.set(String(key), new Uint8Array(randomBytes(1000)));

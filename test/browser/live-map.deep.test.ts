@@ -1,4 +1,4 @@
-import { builtinTypes, createNode, lwwMap } from "coppice";
+import { builtinTypes, createNode, lwwMap, memoryStorage } from "coppice";
 import { startGateway } from "coppice/http";
 import { expect, it } from "vitest";
 import { describeInEngines } from "./engines.ts";
@@ -10,7 +10,7 @@ describeInEngines("live maps", (engine) => {
   it("are shown by React and written from another origin", async ({ onTestFinished }) => {
     const [files, device] = [new PageServer(await bundlePage("live-map-page.ts")), await engine.start()];
     onTestFinished(() => device.remove().then(() => files.close()));
-    const [url, node] = [await files.listen(), await createNode({ types: builtinTypes })];
+    const [url, node] = [await files.listen(), await createNode({ storage: memoryStorage(), types: builtinTypes })];
     const gateway = await startGateway({
       node,
       types: builtinTypes,

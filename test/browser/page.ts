@@ -15,6 +15,7 @@ import {
   inspectGroups,
   lwwMap,
   type Node,
+  memoryStorage,
   orMap,
   type StorageBackend,
   StorageError,
@@ -359,7 +360,7 @@ const api = {
 
   /** Why a peer cannot be reached. */
   async dial(address: string): Promise<string> {
-    await using node = await createNode({ types, transport: libp2pTransport() });
+    await using node = await createNode({ types, storage: memoryStorage(), transport: libp2pTransport() });
     return await node.connect(address).then(String, (error: Error) => error.message);
   },
 

@@ -1,5 +1,5 @@
 // A page above its quota still starts, shows its data, and can erase it.
-import { createNode } from "coppice";
+import { createNode, memoryStorage } from "coppice";
 import { attachmentTypes as types } from "coppice/attachments";
 import { startGateway, webSocketClients } from "coppice/http";
 import { expect, it } from "vitest";
@@ -15,7 +15,7 @@ it.skipIf(executable === undefined)("a page starts above its quota", async ({ on
   const address = await server.listen();
   const [{ origin }, clients] = [new URL(address), webSocketClients()];
   const access = { identify: (id: string) => ({ id, rules: { delete: [["photos"]] } }) };
-  await using node = await createNode({ types, clients, access });
+  await using node = await createNode({ types, storage: memoryStorage(), clients, access });
   const gateway = await startGateway({ node, types, clients, port: 0, allowOrigins: [origin] });
   onTestFinished(() => gateway.close());
   const open = async () => {

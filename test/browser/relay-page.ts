@@ -1,4 +1,4 @@
-import { createNode, gCounter, parseShareLink } from "coppice";
+import { createNode, gCounter, memoryStorage, parseShareLink } from "coppice";
 import { levelStorage } from "coppice/level";
 import { type Pairing, libp2pTransport, pairing } from "coppice/libp2p";
 import { relays } from "coppice/relay";
@@ -9,7 +9,7 @@ import { sharedTabs } from "coppice/tabs";
 async function invite(relay: string): Promise<string> {
   const devices = pairing();
   const transport = libp2pTransport({ admission: devices, relays: relays([relay]) });
-  const node = await createNode({ types: [gCounter], transport });
+  const node = await createNode({ types: [gCounter], storage: memoryStorage(), transport });
   await (await node.open("count", gCounter)).mutate((counter) => counter.increment(2));
   return await devices.invite();
 }
@@ -46,7 +46,11 @@ function freeze(): void {
 
 /** Connects as the guest of a share link, and returns the id of the peer. */
 async function visit(link: string, address: string): Promise<string> {
-  const node = await createNode({ transport: libp2pTransport(), credential: parseShareLink(link).credential });
+  const node = await createNode({
+    storage: memoryStorage(),
+    transport: libp2pTransport(),
+    credential: parseShareLink(link).credential,
+  });
   return await node.connect(address);
 }
 

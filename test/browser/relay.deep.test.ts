@@ -1,4 +1,4 @@
-import { createNode, gCounter, parseShareLink } from "coppice";
+import { createNode, gCounter, memoryStorage, parseShareLink } from "coppice";
 import { libp2pTransport, pairing } from "coppice/libp2p";
 import { relays, startRelay } from "coppice/relay";
 import { openSpaces } from "coppice/spaces";
@@ -18,7 +18,7 @@ describeInEngines("a page with the option relays", (engine) => {
 
     const devices = pairing();
     const transport = libp2pTransport({ admission: devices, relays: relays([]) });
-    await using node = await createNode({ types: [gCounter], transport });
+    await using node = await createNode({ types: [gCounter], storage: memoryStorage(), transport });
     await devices.join(code);
     const count = await node.open("count", gCounter);
     await expect.poll(() => count.value()).toBe(2);
@@ -45,7 +45,13 @@ describeInEngines("a page with the option relays", (engine) => {
     const devices = pairing();
     const transport = libp2pTransport({ admission: devices, relays: relays(relay.addresses()) });
     const clients = libp2pTransport({ listen, allow: "any", relays: relays(relay.addresses()) });
-    await using node = await createNode({ types: [gCounter], transport, clients, onNotice() {} });
+    await using node = await createNode({
+      types: [gCounter],
+      storage: memoryStorage(),
+      transport,
+      clients,
+      onNotice() {},
+    });
     const count = await node.open("count", gCounter);
     await expect.poll(() => relay.status().reservations).toBe(3);
     const join = `devices.join(${JSON.stringify(await devices.invite())})`;
@@ -84,6 +90,7 @@ describeInEngines("a page with the option relays", (engine) => {
     const [leader, follower, last] = [await openTab(), await openTab(), await openTab()];
     const devices = pairing();
     await using _ = await createNode({
+      storage: memoryStorage(),
       transport: libp2pTransport({ admission: devices, relays: relays(relay.addresses()) }),
     });
     const space = await (await openSpaces(devices, () => ({ types: [gCounter], onNotice() {} }))).create("Household");

@@ -1,5 +1,5 @@
 // Twenty tabs on one store. They get the store in the order in which they were opened.
-import { createNode, gCounter } from "coppice";
+import { createNode, gCounter, memoryStorage } from "coppice";
 import { defineTable, openTable, unchecked } from "coppice/collections";
 import { startGateway, webSocketClients } from "coppice/http";
 import { expect, it } from "vitest";
@@ -27,6 +27,7 @@ describeInEngines("tabs", (engine) => {
     const [types, clients] = [[gCounter], webSocketClients()];
     await using node = await createNode({
       types,
+      storage: memoryStorage(),
       clients,
       access: { identify: (id) => ({ id, rules: { write: ["counter"] } }) },
     });
@@ -89,7 +90,7 @@ describeInEngines("tabs", (engine) => {
     const cards = defineTable({ name: "cards", key: ["board", "id"], partitionBy: "board", schema });
     const [types, clients] = [[gCounter, cards.type], webSocketClients()];
     const access = { identify: (id: string) => ({ id, rules: { write: ["counter", ["cards"]] } }) };
-    await using node = await createNode({ types, clients, access });
+    await using node = await createNode({ types, storage: memoryStorage(), clients, access });
     const allowOrigins = [new URL(address).origin];
     await using gateway = await startGateway({ node, types, clients, port: 0, allowOrigins });
     await (await openTable(node, cards)).putAll(["todo", "done"].map((board) => ({ board, id: 1 })));

@@ -7,6 +7,7 @@ import {
   createClient,
   createMemoryNetwork,
   createNode,
+  memoryStorage,
   saveState,
 } from "coppice";
 import { levelStorage } from "coppice/level";
@@ -44,6 +45,7 @@ export async function startEditing({ type, hasTabs, limits = {}, level = "write"
   const [levels, login, notices] = [new Map([["ann", level]]), { user: "ann" }, [] as Notice[]];
   const common = { types: [type], heartbeatMs: 200, policies: { pages: { publish: "at-once" } } } as const;
   const server = await createNode({
+    storage: memoryStorage(),
     ...common,
     limits,
     onNotice: () => {},

@@ -9,6 +9,7 @@ import {
   createMemoryNetwork,
   createNode,
   lwwRegister,
+  memoryStorage,
   saveState,
 } from "coppice";
 import { attachmentTypes, openAttachments } from "coppice/attachments";
@@ -38,7 +39,13 @@ describe.each(["client", "tab"])("a %s", { tags: "deep" }, (kind) => {
     const common = { types: attachmentTypes, onNotice() {} };
     const identify = (id: string) => ({ id, rules: { delete: [["own"]], read: [["public"]] }, ...user });
     const access = { identify, ...options.access };
-    const server = await createNode({ ...common, ...options, access, clients: network.transport("server") });
+    const server = await createNode({
+      storage: memoryStorage(),
+      ...common,
+      ...options,
+      access,
+      clients: network.transport("server"),
+    });
     onTestFinished(() => server.close());
     const start = async (): Promise<BaseNode> => {
       const transport = () => network.transport("device");

@@ -1,6 +1,14 @@
 // @module-tag deep
 // Transactions that meet an undo, a later write or a deletion, beyond the table of the exhaustive test.
-import { createClient, createMemoryNetwork, createNode, createUndoManager, pnCounter, saveState } from "coppice";
+import {
+  createClient,
+  createMemoryNetwork,
+  createNode,
+  createUndoManager,
+  memoryStorage,
+  pnCounter,
+  saveState,
+} from "coppice";
 import { checkRows, defineTable, openTable, transact, unchecked } from "coppice/collections";
 import { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
@@ -20,6 +28,7 @@ const REFUSED = { board: "p", id: "z", title: "bad", n: 0 };
 async function start() {
   const network = createMemoryNetwork({ redialMs: [10, 20] });
   const server = await createNode({
+    storage: memoryStorage(),
     ...COMMON,
     clients: network.transport("server"),
     access: {

@@ -66,7 +66,12 @@ async function overWebSocket(name) {
   await once(http.listen(0, "127.0.0.1"), "listening");
   const host = `127.0.0.1:${http.address().port}`;
   const server = (build, options) =>
-    build.createNode({ ...options, access, clients: build.webSocketClients().attach(http, { hosts: [host] }) });
+    build.createNode({
+      storage: build.memoryStorage(),
+      ...options,
+      access,
+      clients: build.webSocketClients().attach(http, { hosts: [host] }),
+    });
   const client = (build, options) =>
     build.createClient({
       ...options,

@@ -1,7 +1,7 @@
 // Attachments of clients on the servers that `coppice start` runs: a daemon, a restored daemon, and a fleet.
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { type AnyCrdtType, createNode } from "coppice";
+import { type AnyCrdtType, createNode, memoryStorage } from "coppice";
 import { type AttachmentRef, type Attachments, attachmentTypes, openAttachments } from "coppice/attachments";
 import { createKeyRing, sealed } from "coppice/sealed";
 import { webSocketTransport } from "coppice/websocket";
@@ -38,7 +38,12 @@ describe.each([
     const { flags, sign } = await users();
     const client = async ({ ready }: Daemon, user: string) => {
       const transport = webSocketTransport([`${ready.url}/v1/link`]);
-      const node = await createNode({ types: attachmentTypes, transport, credential: await sign(user) });
+      const node = await createNode({
+        types: attachmentTypes,
+        storage: memoryStorage(),
+        transport,
+        credential: await sign(user),
+      });
       onTestFinished(() => node.close());
       await expect.poll(() => node.login).toBe("accepted");
       return await openAttachments(node, ["shared", "files"], { wrap });

@@ -1,7 +1,7 @@
 // The procedure of docs/operations/fleet.md, with the commands as they stand there.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type NodeOptions, createMemoryNetwork, createNode, gCounter, parseShareLink } from "coppice";
+import { type NodeOptions, createMemoryNetwork, createNode, gCounter, memoryStorage, parseShareLink } from "coppice";
 import { levelStorage } from "coppice/level";
 import { expect, test } from "vitest";
 import { NO_FLEETS, canRunFleets, fleetUrl } from "../support/fleet-database.ts";
@@ -107,7 +107,12 @@ test.skipIf(!canRunFleets)(
 /** Makes a sharing link as a program does, and returns its secret. */
 async function shareIn(options: NodeOptions, url: string): Promise<string> {
   const clients = createMemoryNetwork().transport("server");
-  await using node = await createNode({ ...options, clients, access: { identify: () => undefined } });
+  await using node = await createNode({
+    storage: memoryStorage(),
+    ...options,
+    clients,
+    access: { identify: () => undefined },
+  });
   const { link } = await node.share(["shared", "count"], "write", { addresses: [`${url}/v1/link`] });
   return parseShareLink(link).credential;
 }

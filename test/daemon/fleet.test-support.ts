@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type Node, createNode, gCounter } from "coppice";
+import { type Node, createNode, gCounter, memoryStorage } from "coppice";
 import { webSocketTransport } from "coppice/websocket";
 import { SignJWT, exportJWK, generateKeyPair } from "jose";
 import { onTestFinished } from "vitest";
@@ -48,7 +48,13 @@ export async function users(): Promise<{ flags: string[]; sign: (user: string) =
 
 export async function startClient(url: string, credential: string): Promise<Node> {
   const transport = webSocketTransport([`${url}/v1/link`]);
-  const node = await createNode({ types: [gCounter], transport, credential, onNotice: () => {} });
+  const node = await createNode({
+    types: [gCounter],
+    storage: memoryStorage(),
+    transport,
+    credential,
+    onNotice: () => {},
+  });
   onTestFinished(() => node.close());
   return node;
 }

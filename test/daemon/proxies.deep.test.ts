@@ -38,7 +38,7 @@ async function daemonBehind(name: ProxyName, variant: Variant = {}) {
 async function serve(proxyPort: number) {
   const [clients, types] = [webSocketClients(), [gCounter]];
   const identify = (id: string) => ({ id, rules: { write: ["count"] } });
-  const node = await createNode({ types, clients, access: { identify } });
+  const node = await createNode({ types, storage: memoryStorage(), clients, access: { identify } });
   onTestFinished(() => node.close());
   const tokens = new Map([[TOKEN, "admin" as const]]);
   const gateway = await startGateway({ node, types, clients, tokens, allowHosts: [`127.0.0.1:${proxyPort}`] });

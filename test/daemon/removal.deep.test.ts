@@ -1,7 +1,7 @@
 /** @module-tag deep */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createNode, gCounter } from "coppice";
+import { createNode, gCounter, memoryStorage } from "coppice";
 import { libp2pTransport } from "coppice/libp2p";
 import { expect, test } from "vitest";
 import { ask } from "./ask.test-support.ts";
@@ -45,7 +45,12 @@ test("a removal says what it could not take over", async () => {
   const ann = await start("ann", "--allow-any");
   const [bob, cat] = [await start("bob", "--peer", ann.address), await start("cat", "--peer", ann.address)];
   const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], peers: [ann.address] });
-  await using program = await createNode({ types: [gCounter], transport, onNotice: () => {} });
+  await using program = await createNode({
+    types: [gCounter],
+    storage: memoryStorage(),
+    transport,
+    onNotice: () => {},
+  });
   await lists(ann, new RegExp(`^(?=.*bob +linked)(?=.*cat +linked)(?=.*${program.id})`, "s"));
   await bob.stop();
   await lists(ann, /bob +missing/);

@@ -1,7 +1,7 @@
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { type Metric, createNode } from "coppice";
+import { type Metric, createNode, memoryStorage } from "coppice";
 import { startGateway } from "coppice/http";
 
 const root = join(import.meta.dirname, "../..");
@@ -43,7 +43,7 @@ test("docs/reference/metrics.md lists every figure of a node, with its kind and 
 });
 
 test("docs/reference/metrics.md lists every figure of the server", async () => {
-  await using node = await createNode({ types: [] });
+  await using node = await createNode({ storage: memoryStorage(), types: [] });
   await using gateway = await startGateway({ node, types: [], tokens: new Map([["secret", "read"]]) });
   const text = await (await fetch(`${gateway.url}/v1/metrics`, { headers: { authorization: "Bearer secret" } })).text();
   const served = [...text.matchAll(/^# TYPE (coppice_.*)$/gm)].map(([, figure]) => figure);

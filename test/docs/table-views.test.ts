@@ -1,7 +1,7 @@
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { createNode } from "coppice";
+import { createNode, memoryStorage } from "coppice";
 import { TokenStore, type View, startGateway } from "coppice/http";
 import { expect, onTestFinished, test } from "vitest";
 
@@ -20,7 +20,7 @@ test("a table is loaded before the server is ready, and again when asked to, or 
   onTestFinished(() => rm(folder, { recursive: true }));
   const file = join(folder, "prices.csv");
   await writeFile(file, "id;price\nnut;0,5\nbolt;2\n");
-  await using node = await createNode({});
+  await using node = await createNode({ storage: memoryStorage() });
   const tokens = await TokenStore.open(folder);
   const server = await startGateway({ node, types: [], tokens, views: await viewsOfDocument(folder) });
   onTestFinished(() => server.close());

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createNode } from "coppice";
+import { createNode, memoryStorage } from "coppice";
 import { defineTable, openTable, unchecked } from "coppice/collections";
 import { libp2pTransport, pairing } from "coppice/libp2p";
 import { expect, onTestFinished, test } from "vitest";
@@ -44,7 +44,7 @@ test("a short command receives and delivers a table, also if its code is entered
   const startDevice = async (name: string) => {
     const devices = pairing();
     const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], admission: devices });
-    const node = await createNode({ types: [marks.type], transport });
+    const node = await createNode({ types: [marks.type], storage: memoryStorage(), transport });
     onTestFinished(() => node.close());
     const table = await openTable(node, marks);
     for (let id = 0; id < 500; id++) table.put({ folder: `${name}${id % 20}`, id });

@@ -1,5 +1,13 @@
 // Where rows expire, the write of an equal row changes their age and nothing else.
-import { type NodeOptions, builtinTypes, createMemoryNetwork, createNode, createUndoManager, pnCounter } from "coppice";
+import {
+  type NodeOptions,
+  builtinTypes,
+  createMemoryNetwork,
+  createNode,
+  createUndoManager,
+  memoryStorage,
+  pnCounter,
+} from "coppice";
 import { checkRows, defineTable, openTable, unchecked } from "coppice/collections";
 import { type FeedChange, changeFeed, feedStatus } from "coppice/feeds";
 import { startGateway } from "coppice/http";
@@ -20,7 +28,13 @@ const policies = { services: { expireAfterMs: HOUR } };
 const until = <Value>(read: () => Value) => expect.poll(read, { interval: 50, timeout: 60_000 });
 
 async function start(options: NodeOptions = {}) {
-  const node = await createNode({ types: [services.type, ...builtinTypes], policies, onNotice() {}, ...options });
+  const node = await createNode({
+    types: [services.type, ...builtinTypes],
+    storage: memoryStorage(),
+    policies,
+    onNotice() {},
+    ...options,
+  });
   onTestFinished(() => node.close());
   const table = await openTable(node, services);
   const delivered = () => until(() => feedStatus(node)).toMatchObject([{ isActive: true, pending: 0 }]);

@@ -1,6 +1,6 @@
 // A table, a copy of it that a feed keeps, and nodes on a memory network.
 import { chmod } from "node:fs/promises";
-import { type Node, type NodeOptions, createMemoryNetwork, createNode } from "coppice";
+import { type Node, type NodeOptions, createMemoryNetwork, createNode, memoryStorage } from "coppice";
 import { checkRows, defineTable, unchecked } from "coppice/collections";
 import { type Feed, type FeedOptions, type TableChange, changeFeed, feedStatus } from "coppice/feeds";
 import { expect, onTestFinished } from "vitest";
@@ -77,7 +77,12 @@ export async function expectStatus(node: Node, status: object = { isActive: true
 }
 
 export async function start(options: NodeOptions): Promise<Node> {
-  const node = await createNode({ types: [cards.type], onNotice: () => {}, ...options });
+  const node = await createNode({
+    types: [cards.type],
+    ...(options.fleet === undefined && { storage: memoryStorage() }),
+    onNotice: () => {},
+    ...options,
+  });
   onTestFinished(() => node.close());
   return node;
 }

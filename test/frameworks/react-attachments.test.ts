@@ -57,7 +57,12 @@ test("useAttachment is offline, then forbidden, then missing, and then ready", {
   const network = createMemoryNetwork();
   let isGranted = false;
   const identify = (id: string) => ({ id, rules: isGranted ? { write: [["files"]] } : {} });
-  await using server = await createNode({ types, clients: network.transport("server"), access: { identify } });
+  await using server = await createNode({
+    types,
+    storage: memoryStorage(),
+    clients: network.transport("server"),
+    access: { identify },
+  });
   const start = (name: string): Promise<BaseNode> =>
     createClient({
       types,

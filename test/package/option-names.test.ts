@@ -29,7 +29,7 @@ import { Doc } from "yjs";
 
 const { createNode, gCounter, memoryStorage } = coppice;
 const network = coppice.createMemoryNetwork();
-const node = await createNode({ types: [gCounter], clients: network.transport("clients") });
+const node = await createNode({ types: [gCounter], storage: memoryStorage(), clients: network.transport("clients") });
 const views = await node.open("views", gCounter);
 const definition = { name: "rows", key: "id", schema: collections.unchecked<{ id: number }>() } as const;
 const table = await collections.openTable(node, collections.defineTable(definition));
@@ -48,9 +48,9 @@ const suite = { describe: () => {}, it: () => {} };
 const view = { name: "v", kind: "scalar", handler: () => 1 } as const;
 
 const devices = pairing();
-const device = await createNode({ transport: libp2pTransport({ admission: devices }) });
+const device = await createNode({ storage: memoryStorage(), transport: libp2pTransport({ admission: devices }) });
 let spaceOptions = {};
-const spaces = await openSpaces(devices, () => spaceOptions);
+const spaces = await openSpaces(devices, () => ({ storage: memoryStorage(), ...spaceOptions }));
 
 afterAll(() => Promise.all([node.close(), device.close()]));
 
@@ -165,6 +165,7 @@ const CALLS: Calls = {
   "OverLibp2pOptions overLibp2p": (odd) => overLibp2p({ handle() {} } as never, odd),
   "InviteOptions invite": (odd) => pairing().invite(odd),
   "JoinOptions join": (odd) => pairing().join("", odd),
+  "StoreOptions Model.open": (odd) => collections.model(collections.defineTable(definition)).open(node, odd),
   "OpenSpacesOptions openSpaces": (odd) => openSpaces(pairing(), () => ({}), odd),
   "- create": (odd) => spaces.create("a", odd),
   "SignalOptions spaces.join": (odd) => spaces.join("", odd),

@@ -10,6 +10,7 @@ const types = [gCounter];
 const schema = collections.unchecked<{ id: number }>();
 const server = await coppice.createNode({
   types,
+  storage: memoryStorage(),
   transport: network.transport("server"),
   clients: network.transport("clients"),
   access: { identify: (id) => ({ id, rules: { delete: ["views", ["client"], "unknown"] } }) },

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { createNode, lwwMap } from "coppice";
+import { createNode, lwwMap, memoryStorage } from "coppice";
 import { webSocketClients } from "coppice/http";
 import { libp2pTransport } from "coppice/libp2p";
 import { webSocketTransport } from "coppice/websocket";
@@ -15,9 +15,9 @@ const common = { types: [map], peerExchange: false };
 
 async function members() {
   const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: "any" });
-  const host = await createNode({ ...common, transport });
+  const host = await createNode({ storage: memoryStorage(), ...common, transport });
   const proxy = await LoopbackProxy.open(0, Number(host.addresses()[0]?.split("/")[4]));
-  const device = await createNode({ ...common, transport: libp2pTransport({ listen: [] }) });
+  const device = await createNode({ storage: memoryStorage(), ...common, transport: libp2pTransport({ listen: [] }) });
   await device.connect(`/ip4/127.0.0.1/tcp/${proxy.port}/p2p/${host.id}`);
   return { host, device, proxy };
 }
@@ -29,9 +29,13 @@ async function clientAndServer() {
   const proxy = await LoopbackProxy.open(0, (http.address() as AddressInfo).port);
   const clients = webSocketClients().attach(http, { hosts: [`127.0.0.1:${proxy.port}`] });
   const access = { identify: (id: string) => ({ id, rules: { write: [["photos"]] } }) };
-  const host = await createNode({ ...common, clients, access });
+  const host = await createNode({ storage: memoryStorage(), ...common, clients, access });
   const transport = webSocketTransport([`ws://127.0.0.1:${proxy.port}/v1/link`]);
-  return { host, proxy, device: await createNode({ types: [map], credential: "ann", transport }) };
+  return {
+    host,
+    proxy,
+    device: await createNode({ types: [map], storage: memoryStorage(), credential: "ann", transport }),
+  };
 }
 
 describe.for([

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createNode, gCounter, lwwMap } from "coppice";
+import { createNode, gCounter, lwwMap, memoryStorage } from "coppice";
 import { defineTable, openTable, unchecked } from "coppice/collections";
 import { startGateway, webSocketClients } from "coppice/http";
 import { libp2pTransport } from "coppice/libp2p";
@@ -26,7 +26,7 @@ afterAll(remove);
 /** Runs `program.js`, which also replicates with a member in this process. */
 async function runProgram(runtime: string, ...args: string[]): Promise<string> {
   const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: "any" });
-  await using member = await createNode({ types: [gCounter], transport });
+  await using member = await createNode({ types: [gCounter], storage: memoryStorage(), transport });
   const output = await run(runtime, ...args, "program.js", ...member.addresses());
   const hits = await member.open("hits", gCounter);
   await expect.poll(() => hits.value()).toBe(2);
@@ -91,7 +91,7 @@ test.for(["turbopack", "webpack"])("Next.js with %s", async (bundler) => {
     identify: (id: string) => ({ id }),
     decide: (_: unknown, groups: readonly unknown[]) => groups.map(() => "write" as const),
   };
-  await using node = await createNode({ types, clients, access });
+  await using node = await createNode({ types, storage: memoryStorage(), clients, access });
   const url = await startNext();
   await using gateway = await startGateway({ node, types, clients, port: 0, allowOrigins: [url] });
 

@@ -1,6 +1,7 @@
 import { gCounter, lwwMap } from "@coppice/crdt";
 import { type Node, type PeerStatus, createNode } from "@coppice/replication";
 import { type Libp2pTransportOptions, libp2pTransport } from "@coppice/replication/libp2p";
+import { memoryStorage } from "@coppice/storage";
 import { LoopbackProxy } from "../support/loopback-proxy.ts";
 import { unusedPort } from "../support/ports.ts";
 
@@ -76,6 +77,7 @@ export async function soak(options: SoakOptions): Promise<SoakReport> {
 async function start(name: string, options: Libp2pTransportOptions): Promise<Node> {
   return await createNode({
     types: [gCounter, notes],
+    storage: memoryStorage(),
     transport: libp2pTransport({
       allow: "any",
       heartbeatMs: HEARTBEAT_MS,

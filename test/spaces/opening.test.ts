@@ -1,10 +1,10 @@
-import { createNode } from "coppice";
+import { createNode, memoryStorage } from "coppice";
 import { libp2pTransport, pairing } from "coppice/libp2p";
 import { openSpaces } from "coppice/spaces";
 import { expect, test } from "vitest";
 import { startDevice } from "./device.test-support.ts";
 
-const inMemory = () => ({});
+const inMemory = () => ({ storage: memoryStorage() });
 
 test("openSpaces can wait for each run of the node, and says when it has ended", async () => {
   const devices = pairing();
@@ -15,7 +15,10 @@ test("openSpaces can wait for each run of the node, and says when it has ended",
   await expect(stopped).rejects.toThrow("stop");
   let opening = openSpaces(devices, inMemory, { wait: true });
   for (let run = 0; run < 2; run++) {
-    await using node = await createNode({ transport: libp2pTransport({ admission: devices }) });
+    await using node = await createNode({
+      storage: memoryStorage(),
+      transport: libp2pTransport({ admission: devices }),
+    });
     const spaces = await opening;
     await expect(openSpaces(devices, inMemory, { wait: true })).rejects.toThrow("open already");
     const space = await spaces.create("Household");
@@ -28,9 +31,12 @@ test("openSpaces can wait for each run of the node, and says when it has ended",
 
 test("unsafe options are refused", async () => {
   const [open, closed] = [pairing(), pairing()];
-  await using _ = await createNode({ transport: libp2pTransport({ admission: open, allow: "any" }) });
+  await using _ = await createNode({
+    storage: memoryStorage(),
+    transport: libp2pTransport({ admission: open, allow: "any" }),
+  });
   await expect(openSpaces(open, inMemory)).rejects.toThrow('allow: "any"');
-  await using __ = await createNode({ transport: libp2pTransport({ admission: closed }) });
+  await using __ = await createNode({ storage: memoryStorage(), transport: libp2pTransport({ admission: closed }) });
   const spaces = await openSpaces(closed, () => ({ clients: libp2pTransport() }) as object);
   await expect(spaces.create("Household")).rejects.toThrow("cannot have the option clients");
   await expect(spaces.create("x".repeat(71))).rejects.toThrow("at most 70 characters");

@@ -1,6 +1,6 @@
 // A device of a peer application in a process of its own; see nat-devices.ts.
 import { createHash, randomBytes } from "node:crypto";
-import { createNode, lwwMap } from "coppice";
+import { createNode, lwwMap, memoryStorage } from "coppice";
 import { libp2pTransport, pairing } from "coppice/libp2p";
 import { relays } from "coppice/relay";
 
@@ -9,6 +9,7 @@ const devices = pairing();
 const type = lwwMap<string>();
 const node = await createNode({
   types: [type],
+  storage: memoryStorage(),
   transport: libp2pTransport({
     listen: ["/ip4/0.0.0.0/tcp/4001"],
     admission: devices,

@@ -1,6 +1,6 @@
 // One node in a process of its own, driven by its parent over IPC; see node-process.ts. Runs the built packages.
 import { createHash } from "node:crypto";
-import { createNode, gCounter, lwwMap, lwwRegister, struct } from "coppice";
+import { createNode, gCounter, lwwMap, lwwRegister, struct, memoryStorage } from "coppice";
 import { levelStorage } from "coppice/level";
 
 /** The types by the names that the parent uses. */
@@ -53,7 +53,7 @@ const commands = {
     node = await createNode({
       ...options,
       types: types.map(typeOf),
-      ...(data !== undefined && { storage: levelStorage(data) }),
+      storage: data === undefined ? memoryStorage() : levelStorage(data),
       ...(listen !== undefined && { transport: libp2pTransport({ listen, peers, allow }) }),
       onNotice: (notice) => process.send({ notice }),
     });

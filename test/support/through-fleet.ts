@@ -47,9 +47,12 @@ vi.mock("../../packages/replication/src/create-node.ts", async (importOriginal) 
   const original = await importOriginal<typeof Coppice>();
   const { postgresFleet } = await import("@coppice/storage/postgres");
   let fleets = 0;
-  const createNode: typeof Coppice.createNode = async (options, starting) => {
-    if (ports === undefined || (options.storage ?? options.transport) !== undefined) {
-      return await original.createNode(options, starting);
+  const createNode: typeof Coppice.createNode = async (given, starting) => {
+    // A server must name a storage, so a bare `memoryStorage()` counts as none.
+    const { storage, ...options } = given;
+    const hasOwn = storage !== undefined && (storage as { readonly name?: string }).name !== "memory:";
+    if (ports === undefined || hasOwn || options.transport !== undefined) {
+      return await original.createNode(given, starting);
     }
     const schema = `t${randomUUID().replaceAll("-", "")}`;
     const [near, far] = fleets++ % 2 === 0 ? [ports.direct, ports.pooled] : [ports.pooled, ports.direct];

@@ -1,5 +1,5 @@
 // A server with a gateway, and requests to it.
-import { type NodeOptions, builtinTypes, createNode } from "coppice";
+import { type NodeOptions, builtinTypes, createNode, memoryStorage } from "coppice";
 import { type GatewayOptions, startGateway } from "coppice/http";
 import { onTestFinished } from "vitest";
 
@@ -28,7 +28,7 @@ export function caller(url: string) {
 }
 
 export async function serve(options: Partial<GatewayOptions>, nodeOptions: NodeOptions) {
-  const node = await createNode({ types: builtinTypes, onNotice: () => {}, ...nodeOptions });
+  const node = await createNode({ types: builtinTypes, storage: memoryStorage(), onNotice: () => {}, ...nodeOptions });
   const gateway = await startGateway({ node, types: builtinTypes, tokens: new Map([[ADMIN, "admin"]]), ...options });
   const close = (): Promise<void> => gateway.close().then(() => node.close());
   onTestFinished(close);

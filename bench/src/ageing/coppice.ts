@@ -135,7 +135,11 @@ async function withMembers(kind: Kind, defaults: NodeOptions): Promise<System> {
       return hostOf(node, node.addresses()[0] ?? "");
     },
     client: async (address, options) =>
-      clientOf(await createNode({ ...common, transport: libp2pTransport(), ...options }), address, kind),
+      clientOf(
+        await createNode({ storage: memoryStorage(), ...common, transport: libp2pTransport(), ...options }),
+        address,
+        kind,
+      ),
   };
 }
 

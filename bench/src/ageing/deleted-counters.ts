@@ -19,7 +19,12 @@ export const NAME: string = `open ${ALIVE} rows with a counter field after ${DEL
 export async function openAfterDeletions(options: NodeOptions): Promise<number> {
   const network = createMemoryNetwork();
   const access = { identify: (id: string) => ({ id, rules: { write: [["jobs"]] } }) };
-  await using node = await createNode({ ...options, clients: network.transport("server"), access });
+  await using node = await createNode({
+    storage: memoryStorage(),
+    ...options,
+    clients: network.transport("server"),
+    access,
+  });
   const jobs = await openTable(node, JOBS);
   for (let n = 0; n < DELETED + ALIVE; n++) {
     const write = jobs.put({ id: `job-${n}`, state: "waiting", n });

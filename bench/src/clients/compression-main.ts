@@ -1,5 +1,5 @@
 // The server's process for the cost of compression: one Yjs document, for clients and for editors.
-import { createNode } from "coppice";
+import { createNode, memoryStorage } from "coppice";
 import { startGateway, webSocketClients } from "coppice/http";
 import { yjsDoc } from "coppice/yjs";
 import { answerCommands } from "../replication/commands.ts";
@@ -11,7 +11,7 @@ answerCommands({
     const access = {
       identify: (id: string) => ({ id, rules: { read: ["note"] }, budget: { connectionsMax: 10_000 } }),
     };
-    const node = await createNode({ types: [type], clients, access });
+    const node = await createNode({ types: [type], storage: memoryStorage(), clients, access });
     await (await node.open("note", type)).mutate(({ doc }) => doc.getText("body").insert(0, text));
     const [tokens, limits] = [new Map([[token, "admin" as const]]), { connectionsPerAddressMax: 10_000 }];
     return (await startGateway({ node, types: [type], clients, tokens, limits, compression })).url;

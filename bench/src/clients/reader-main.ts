@@ -1,6 +1,6 @@
 // The process of the page that reads: it says when the next write, or the next bare message, has arrived.
 import { once } from "node:events";
-import { createNode } from "coppice";
+import { createNode, memoryStorage } from "coppice";
 import { webSocketTransport } from "coppice/websocket";
 import { WebSocket } from "ws";
 import { answerCommands } from "../replication/commands.ts";
@@ -17,7 +17,12 @@ function arrived(): void {
 
 answerCommands({
   async start({ url, tokens, relay }: Served & { relay: string }): Promise<void> {
-    const page = await createNode({ types: [NOTE], transport: webSocketTransport([url]), credential: tokens });
+    const page = await createNode({
+      types: [NOTE],
+      storage: memoryStorage(),
+      transport: webSocketTransport([url]),
+      credential: tokens,
+    });
     await until("the login", () => page.login === "accepted");
     const note = await page.open(notesOf(0)[0] ?? "", NOTE);
     await note.synced();

@@ -1,7 +1,7 @@
 /** The server of `fan-out.ts`, a node or a bare `ws`: it writes the values that its parent sends, and tells its processor time. */
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
-import { createNode, lwwRegister } from "coppice";
+import { createNode, lwwRegister, memoryStorage } from "coppice";
 import { startGateway } from "coppice/http";
 import { WebSocketServer } from "ws";
 
@@ -14,7 +14,7 @@ const [kind, token = ""] = process.argv.slice(2);
 
 async function serveNode(): Promise<Served> {
   const type = lwwRegister<string>();
-  const node = await createNode({ types: [type] });
+  const node = await createNode({ storage: memoryStorage(), types: [type] });
   const replica = await node.open("watched", type);
   const write = (value: string): void => void replica.mutate((register) => register.set(value));
   write("first");

@@ -2,7 +2,7 @@
 // A node loads its engine when it starts. The other systems have loaded theirs before the time is taken.
 // oxlint-disable-next-line import/no-unassigned-import -- see above
 import "classic-level";
-import { type Node, type NodeOptions, createNode, lwwMap } from "coppice";
+import { type Node, type NodeOptions, createNode, lwwMap, memoryStorage } from "coppice";
 import { levelStorage } from "coppice/level";
 import type { Client, Host, SharedMap, Value } from "./system.ts";
 
@@ -44,7 +44,7 @@ export async function startHost(directory: string, options: NodeOptions): Promis
 }
 
 export async function startClient(address: string, options: NodeOptions): Promise<Client> {
-  const node = await createNode({ ...options, types: [TYPE] });
+  const node = await createNode({ ...options, types: [TYPE], storage: memoryStorage() });
   return {
     open: (id) => open(node, id),
     connect: async () => void (await node.connect(address)),

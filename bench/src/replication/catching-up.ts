@@ -1,4 +1,4 @@
-import { type Node, createMemoryNetwork, createNode, lwwMap } from "coppice";
+import { type Node, createMemoryNetwork, createNode, lwwMap, memoryStorage } from "coppice";
 import { libp2pTransport } from "coppice/libp2p";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -94,6 +94,7 @@ export async function reconnection(): Promise<Figure[]> {
 async function host({ groups, keys, value }: Content): Promise<{ node: Node; address: string; digests: string[] }> {
   const node = await createNode({
     types: [lwwMap()],
+    storage: memoryStorage(),
     transport: libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: "any" }),
   });
   const digests: (() => string)[] = [];

@@ -1,4 +1,4 @@
-import { createNode, lwwMap } from "coppice";
+import { createNode, lwwMap, memoryStorage } from "coppice";
 import { levelStorage } from "coppice/level";
 import { libp2pTransport } from "coppice/libp2p";
 import { once } from "node:events";
@@ -58,7 +58,7 @@ async function ours(path: string | undefined): Promise<Round> {
   const address = await worker.ask<string>("listen", data("listener"));
   await using node = await createNode({
     types: [lwwMap()],
-    ...(path !== undefined && { storage: levelStorage(join(path, "dialler")) }),
+    storage: path === undefined ? memoryStorage() : levelStorage(join(path, "dialler")),
     transport: libp2pTransport({ peers: [address] }),
   });
   const replica = await node.open(GROUP, lwwMap<number | string>());

@@ -1,4 +1,4 @@
-import { type NodeOptions, createMemoryNetwork, createNode, lwwMap } from "coppice";
+import { type NodeOptions, createMemoryNetwork, createNode, lwwMap, memoryStorage } from "coppice";
 import { levelStorage } from "coppice/level";
 import { join } from "node:path";
 import * as Y from "yjs";
@@ -49,7 +49,7 @@ function timer(): () => Time {
 /** Feeds a new node what was recorded; returns how long it takes until all is applied, and with a journal committed. */
 async function replay(frames: readonly Uint8Array[], options: Partial<NodeOptions>): Promise<Time> {
   const puppet = new Puppet("b", "a");
-  await using node = await createNode({ ...options, types: [lwwMap()], transport: puppet });
+  await using node = await createNode({ storage: memoryStorage(), ...options, types: [lwwMap()], transport: puppet });
   const replica = await node.open(GROUP, lwwMap<string>());
   puppet.link();
   await turn();

@@ -1,6 +1,6 @@
 // The round trips that a member needs to catch up after a break, over libp2p with TLS.
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Node, createNode, lwwMap } from "coppice";
+import { type Node, createNode, lwwMap, memoryStorage } from "coppice";
 import { libp2pTransport } from "coppice/libp2p";
 import { CountingProxy } from "../peers/counting-proxy.ts";
 import { type Figure, median } from "./figure.ts";
@@ -14,7 +14,13 @@ const GROUP = ["bench", "round-trips"] as const;
 
 function start(): Promise<Node> {
   const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: "any" });
-  return createNode({ types: [lwwMap()], transport, heartbeatMs: 1_000_000, syncIntervalMs: 1_000_000 });
+  return createNode({
+    types: [lwwMap()],
+    storage: memoryStorage(),
+    transport,
+    heartbeatMs: 1_000_000,
+    syncIntervalMs: 1_000_000,
+  });
 }
 
 /** The member with the higher id begins a comparison, so the order of the ids matters. */

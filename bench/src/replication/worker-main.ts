@@ -1,5 +1,5 @@
 /** The other process of a measurement: takes commands from its parent, one at a time; see `worker.ts`. */
-import { type Node, type Replica, createNode, lwwMap } from "coppice";
+import { type Node, type Replica, createNode, lwwMap, memoryStorage } from "coppice";
 import { levelStorage } from "coppice/level";
 import { libp2pTransport } from "coppice/libp2p";
 import { type AddressInfo, createServer } from "node:net";
@@ -43,7 +43,7 @@ answerCommands({
     await node?.close();
     node = await createNode({
       types: [lwwMap()],
-      ...(data !== undefined && { storage: levelStorage(data) }),
+      storage: data === undefined ? memoryStorage() : levelStorage(data),
       transport: libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: "any" }),
     });
     watch(await node.open(GROUP, lwwMap<number>()));
@@ -94,7 +94,7 @@ answerCommands({
   async join({ address, data, digests }: { address: string; data?: string; digests: readonly string[] }) {
     const joining = await createNode({
       types: [lwwMap()],
-      ...(data !== undefined && { storage: levelStorage(data) }),
+      storage: data === undefined ? memoryStorage() : levelStorage(data),
       transport: libp2pTransport(),
     });
     const startNs = nowNs();

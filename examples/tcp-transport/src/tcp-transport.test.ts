@@ -16,7 +16,8 @@ describe("the TCP transport", () => {
   });
 
   it("carries what nodes write while links break, to the last event", async () => {
-    const start = (): Promise<Node> => createNode({ types: [gCounter], transport: new TcpTransport({ allow: "any" }) });
+    const start = (): Promise<Node> =>
+      createNode({ types: [gCounter], storage: memoryStorage(), transport: new TcpTransport({ allow: "any" }) });
     await using a = await start();
     await using b = await start();
     await b.connect(a.addresses()[0] ?? "");
@@ -33,7 +34,11 @@ describe("the TCP transport", () => {
   });
 
   it("finds the peers of its last run again under the id that it had", async () => {
-    await using a = await createNode({ types: [gCounter], transport: new TcpTransport({ allow: "any" }) });
+    await using a = await createNode({
+      types: [gCounter],
+      storage: memoryStorage(),
+      transport: new TcpTransport({ allow: "any" }),
+    });
     const storage = memoryStorage();
     const start = (): Promise<Node> =>
       createNode({ types: [gCounter], storage, transport: new TcpTransport({ allow: "any" }) });

@@ -1,4 +1,5 @@
 import { type MemoryNetwork, type Node, createMemoryNetwork, createNode } from "@coppice/replication";
+import { memoryStorage } from "@coppice/storage";
 import { vi } from "vitest";
 
 /** Two linked nodes, between which the link can be cut. */
@@ -21,6 +22,7 @@ export class Pair implements AsyncDisposable {
     const notices = new Set<string>();
     const start = (name: string): Promise<Node> =>
       createNode({
+        storage: memoryStorage(),
         transport: network.transport(name),
         syncIntervalMs: 50,
         onNotice: ({ code }) => void notices.add(code),

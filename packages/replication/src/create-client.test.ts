@@ -10,7 +10,12 @@ const map = lwwMap<number>();
 it("fetches what it has missed, by sketch too, writes, and reads behind a barrier", { tags: "deep" }, async () => {
   const network = createMemoryNetwork();
   const access = { identify: (id: string) => ({ id, rules: { write: [["n"]] } }) };
-  const server = await createNode({ types: [map], clients: network.transport("server"), access });
+  const server = await createNode({
+    types: [map],
+    storage: memoryStorage(),
+    clients: network.transport("server"),
+    access,
+  });
   const client = await createClient({
     types: [map],
     storage: memoryStorage(),

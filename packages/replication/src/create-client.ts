@@ -36,6 +36,7 @@ export interface ClientOptions<Word extends string = never> extends Omit<NodeOpt
  * const network = createMemoryNetwork();
  * const server = await createNode({
  *   types: [gCounter],
+ *   storage: memoryStorage(),
  *   clients: network.transport("server"),
  *   access: { identify: (id) => ({ id, rules: { write: [["likes"]] } }) }, // trusts any name
  * });

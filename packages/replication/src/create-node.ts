@@ -13,7 +13,7 @@ import { tabInquiries } from "./roles/member/tab-inquiries.ts";
 import { withScans } from "./roles/member/tab-scans.ts";
 import type { LocalRole } from "./node/local-role.ts";
 import { type NodeKind, type NodeOptions, type Widened, checkNodeOptions, hasExpiry } from "./node/node-options.ts";
-import { resolveStorage } from "./node/node-storage.ts";
+import { STORAGE_CHOICES, requireStorage, resolveStorage } from "./node/node-storage.ts";
 import { type NodeParts, startAnywhere, startNode } from "./node/start-node.ts";
 import { type SignalOptions, checkSignal, invalid } from "./basics/option-checks.ts";
 
@@ -46,6 +46,7 @@ export async function createNode<const Word = never>(
 async function startChecked(options: NodeOptions, starting: SignalOptions): Promise<Node> {
   checkNodeOptions(options);
   validateWriteOptions(options.access);
+  checkStorageNamed(options);
   const signal = checkSignal("createNode's second argument", starting);
   if (!hasExpiry(options)) return await startInRole(options, signal);
   if (options.tabs !== undefined)
@@ -54,6 +55,16 @@ async function startChecked(options: NodeOptions, starting: SignalOptions): Prom
   const node = await startInRole(options, signal);
   startExpiry(node);
   return node;
+}
+
+/** Throws `INVALID_OPTIONS` if the node would be in memory by mistake. The server of a fleet has its database. */
+function checkStorageNamed(options: NodeOptions): void {
+  const { storage, fleet, clients, transport } = options;
+  if (fleet !== undefined) return;
+  if (storage === undefined && "storage" in options)
+    throw invalid(`storage is undefined, as it is from a variable that is not set: pass ${STORAGE_CHOICES}`);
+  if (clients !== undefined) requireStorage(storage, "a node with clients");
+  if (transport !== undefined && transport.isInProcess !== true) requireStorage(storage, "a node on a network");
 }
 
 async function startInRole(options: NodeOptions, signal: AbortSignal | undefined): Promise<Node> {

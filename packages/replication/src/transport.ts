@@ -138,6 +138,8 @@ export interface Transport {
    * @internal
    */
   readonly approach?: "waits" | "dials" | "pairs";
+  /** @internal Whether all its peers are in this process, so that a node on it needs no storage. */
+  readonly isInProcess?: boolean;
   /** @internal Whether a connection to a peer without a link is being made, and is making progress. */
   readonly isConnecting?: boolean;
   /** @internal Precedes `stop` in a tab that freezes. What holds a storage must release it without a further task. */

@@ -1,5 +1,6 @@
 import { type CrdtType, Reader, Writer } from "@coppice/crdt";
 import { yjsDoc } from "@coppice/crdt/yjs";
+import { memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
 import * as Y from "yjs";
 import { type Node, type NodeOptions, type Notice, createMemoryNetwork, createNode } from "./index.ts";
@@ -10,6 +11,7 @@ function application() {
   const notices: Notice[] = [];
   const start = async (name: string, peers: string[] = [], options: NodeOptions = {}): Promise<Node> => {
     const node = await createNode({
+      storage: memoryStorage(),
       transport: network.transport(name),
       onNotice: (notice) => void notices.push(notice),
       ...options,

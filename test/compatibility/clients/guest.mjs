@@ -32,7 +32,12 @@ for (const visit of [1, 2]) {
 const network = now.createMemoryNetwork();
 const checks = [now.checkRows(now.items, ({ after }) => (after?.id === "bad" ? "bad id" : undefined))];
 const access = { identify: (id) => ({ id, rules: { write: [["items"]] } }), checks };
-const server = await now.createNode({ types: [now.items.type], clients: network.transport("server"), access });
+const server = await now.createNode({
+  types: [now.items.type],
+  storage: now.memoryStorage(),
+  clients: network.transport("server"),
+  access,
+});
 const served = await now.openTable(server, now.items);
 await served.put({ id: "desk" });
 const ann = await now.start({ credential: "ann", transport: network.transport("ann"), heartbeatMs: 50 });

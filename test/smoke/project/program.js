@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { createClient, createNode, eraseClient, gCounter } from "coppice";
+import { createClient, createNode, eraseClient, gCounter, memoryStorage } from "coppice";
 import { defineTable, openMap, openTable, unchecked } from "coppice/collections";
 import { startGateway, webSocketClients } from "coppice/http";
 import { createHttpClient } from "coppice/http-client";
@@ -36,7 +36,11 @@ async function survivesRestart(storage) {
 
 async function membersReplicate() {
   const start = () =>
-    createNode({ types, transport: libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: "any" }) });
+    createNode({
+      types,
+      storage: memoryStorage(),
+      transport: libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: "any" }),
+    });
   const [a, b] = [await start(), await start()];
   await b.connect(a.addresses()[0]);
   await b.connect(process.argv[2]);
@@ -48,7 +52,12 @@ async function membersReplicate() {
 
 async function servesClients() {
   const clients = webSocketClients();
-  const node = await createNode({ types, clients, access: { identify: (id) => ({ id, rules: { write: ["hits"] } }) } });
+  const node = await createNode({
+    types,
+    storage: memoryStorage(),
+    clients,
+    access: { identify: (id) => ({ id, rules: { write: ["hits"] } }) },
+  });
   const gateway = await startGateway({ node, types, clients, port: 0, tokens: new Map([[TOKEN, "read"]]) });
   const transport = webSocketTransport([`${gateway.url.replace("http", "ws")}/v1/link`]);
   const client = await createClient({

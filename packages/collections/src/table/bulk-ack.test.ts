@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { rowMap } from "@coppice/crdt";
 import { type MutateOptions, createMemoryNetwork, createNode } from "@coppice/replication";
+import { memoryStorage } from "@coppice/storage";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type TableOf, checkRows, defineTable, importJsonl, importRows, openTable, unchecked } from "../index.ts";
 
@@ -111,6 +112,7 @@ it.for(ADDING)("%s on a client rejects if the server refuses one batch and accep
   const network = createMemoryNetwork();
   await using server = await createNode({
     types: [rowMap()],
+    storage: memoryStorage(),
     clients: network.transport("server"),
     access: {
       identify: (id) => ({ id }),

@@ -10,6 +10,7 @@ import {
   precheck,
   saveState,
 } from "@coppice/replication";
+import { memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
 import { z } from "zod";
 import { checkRows } from "./check-rows.ts";
@@ -37,6 +38,7 @@ async function start(checks: readonly Check[] = [rule]) {
   const node = async (options: NodeOptions): Promise<Node> => {
     const created = await createNode({
       types: [cards.type, lwwMap()],
+      storage: memoryStorage(),
       heartbeatMs: 20,
       onNotice: () => {},
       ...options,

@@ -1,6 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { rowMap } from "@coppice/crdt";
 import { type Level, createMemoryNetwork, createNode } from "@coppice/replication";
+import { memoryStorage } from "@coppice/storage";
 import { expect, test } from "vitest";
 import { defineTable, importRows, openTable, transact, unchecked } from "../index.ts";
 import { whenPermitted } from "../react/when-permitted.ts";
@@ -12,6 +13,7 @@ test("a client's table loses a refused row, and shows rows only while it may rea
   const network = createMemoryNetwork();
   await using server = await createNode({
     types: [rowMap()],
+    storage: memoryStorage(),
     clients: network.transport("server"),
     access: { identify: (id) => ({ id }), decide: (_user, groups) => groups.map(() => level) },
   });
@@ -40,6 +42,7 @@ test("a client divides bulk writes by size, and a transaction above the limit ch
   const [network, limits] = [createMemoryNetwork(), { clientMessageBytesMax: 20_000 }];
   await using server = await createNode({
     types: [rowMap()],
+    storage: memoryStorage(),
     limits,
     clients: network.transport("server"),
     access: { identify: (id) => ({ id }), decide: (_user, groups) => groups.map(() => "write") },
@@ -69,7 +72,12 @@ test("a client divides bulk writes by size, and a transaction above the limit ch
 test("a load into a table that was not downloaded deletes no unseen row, and isCompared shows that case", async () => {
   const network = createMemoryNetwork();
   const access = { identify: (id: string) => ({ id, rules: { write: [["tasks"]] } }) };
-  await using server = await createNode({ types: [tasks.type], clients: network.transport("server"), access });
+  await using server = await createNode({
+    types: [tasks.type],
+    storage: memoryStorage(),
+    clients: network.transport("server"),
+    access,
+  });
   await using client = await createNode({ transport: network.transport("client"), credential: "ann" });
   const [there, here] = [await openTable(server, tasks), await openTable(client, tasks)];
   await there.put({ id: "earlier" });
@@ -87,6 +95,7 @@ test(
     const network = createMemoryNetwork();
     await using server = await createNode({
       types: [tasks.type],
+      storage: memoryStorage(),
       clients: network.transport("server"),
       access: { identify: (id) => ({ id }), decide: (_user, groups) => groups.map(() => level) },
     });

@@ -1,6 +1,7 @@
 // Transactions that a client makes without a credential or transport, and sends after its first login.
 import { createClient, createMemoryNetwork, createNode, saveState } from "@coppice/replication";
 import { SimulatedDisk } from "@coppice/storage/testing";
+import { memoryStorage } from "@coppice/storage";
 import { expect, it } from "vitest";
 import { checkRows, defineTable, openTable, transact, unchecked } from "../index.ts";
 
@@ -15,6 +16,7 @@ it.for([
   const [network, disk] = [createMemoryNetwork(), new SimulatedDisk()];
   await using server = await createNode({
     types,
+    storage: memoryStorage(),
     clients: network.transport("server"),
     access: {
       identify: (id) => ({ id, rules: { write: [["cards"]] } }),

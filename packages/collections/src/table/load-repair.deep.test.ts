@@ -1,6 +1,7 @@
 // Several nodes load the same rows with their counters and lists.
 import { gCounter, list, orLog, orMap, pnCounter, struct } from "@coppice/crdt";
 import { createMemoryNetwork, createNode, createUndoManager } from "@coppice/replication";
+import { memoryStorage } from "@coppice/storage";
 import { expect, it, onTestFinished } from "vitest";
 import {
   type ImportOptions,
@@ -289,6 +290,7 @@ it.for(["deletes", "undoes"])("the count of one node stays if the other %s its r
 it("a server that checks rows accepts a client's load, and its undoing of a deletion", async () => {
   const network = createMemoryNetwork();
   await using server = await createNode({
+    storage: memoryStorage(),
     transport: network.transport("member"),
     clients: network.transport("server"),
     access: { identify: (id) => ({ id, rules: { write: [["pages"]] } }), checks: [checkRows(pages)] },

@@ -11,6 +11,7 @@ import {
   tree,
 } from "@coppice/crdt";
 import { createMemoryNetwork, createNode, createUndoManager } from "@coppice/replication";
+import { memoryStorage } from "@coppice/storage";
 import { expect, it, vi } from "vitest";
 import { z } from "zod";
 import { checkRows, defineTable, openTable } from "../index.ts";
@@ -40,6 +41,7 @@ it.for([
   const network = createMemoryNetwork();
   await using server = await createNode({
     types: [current.type],
+    storage: memoryStorage(),
     clients: network.transport("server"),
     access: {
       identify: (id) => ({ id, rules: { write: [["issues"]] } }),

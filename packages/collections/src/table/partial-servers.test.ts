@@ -1,5 +1,6 @@
 import { rowMap } from "@coppice/crdt";
 import { createMemoryNetwork, createNode } from "@coppice/replication";
+import { memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
 import { defineTable, openTable, unchecked } from "../index.ts";
 
@@ -23,6 +24,7 @@ async function start(replicate: string[][]) {
     ],
   };
   const server = await createNode({
+    storage: memoryStorage(),
     ...quick,
     replicate,
     transport: network.transport("server"),

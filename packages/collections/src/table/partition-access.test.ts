@@ -1,5 +1,6 @@
 // Clients whose permissions differ from partition to partition.
 import { type Level, createMemoryNetwork, createNode, saveState } from "@coppice/replication";
+import { memoryStorage } from "@coppice/storage";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { defineTable, openTable, transact, unchecked } from "../index.ts";
 
@@ -16,6 +17,7 @@ async function start(levels: Record<string, Level>) {
   };
   const server = await createNode({
     types: [cards.type],
+    storage: memoryStorage(),
     clients: network.transport("server"),
     access: { identify: (id) => ({ id, rules: rules() }) },
   });
@@ -56,6 +58,7 @@ it("a table opens and syncs with the partitions that its user may read", async (
 it.for(["client", "member"])("synced waits for partitions that a %s gets only after their names", async (role) => {
   const network = createMemoryNetwork({ faults: { delayMs: [5, 5] } });
   await using server = await createNode({
+    storage: memoryStorage(),
     transport: network.transport("member"),
     clients: network.transport("client"),
     access: { identify: (id) => ({ id, rules: { write: [["cards", "a"]], read: [["cards"]] } }) },
@@ -86,6 +89,7 @@ it("a partition that only decide grants is opened by name, and then shows in the
   const network = createMemoryNetwork();
   await using server = await createNode({
     types: [cards.type],
+    storage: memoryStorage(),
     clients: network.transport("server"),
     access: { identify: (id) => ({ id }), decide: (_user, groups) => groups.map(() => "write") },
   });

@@ -2,6 +2,7 @@
 import { pnCounter } from "@coppice/crdt";
 import { createMemoryNetwork, createNode } from "@coppice/replication";
 import { nextTurn } from "@coppice/storage/basics";
+import { memoryStorage } from "@coppice/storage";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { defineTable, importRows, openTable, unchecked } from "../index.ts";
@@ -79,6 +80,7 @@ describe.for([...WAYS, ["putAll", (table, rows) => table.putAll(rows)] satisfies
       const network = createMemoryNetwork();
       await using server = await createNode({
         types: [cards.type],
+        storage: memoryStorage(),
         clients: network.transport("server"),
         access: { identify: (id) => ({ id, rules: { write: [["cards", "mine"]], read: [["cards", "shared"]] } }) },
       });

@@ -1,7 +1,7 @@
 // Random writes, transactions and deletions on a storage with a quota. Whatever was acknowledged must survive a crash.
 import { randomBytes } from "node:crypto";
 import { gCounter, lwwMap } from "@coppice/crdt";
-import { createGroupStore } from "@coppice/storage";
+import { createGroupStore, memoryStorage } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -25,7 +25,12 @@ async function start(role: string): Promise<{ node: BaseNode; disk: SimulatedDis
   if (role === "member") return { disk, node: await createNode({ ...options, storage }) };
   const network = createMemoryNetwork();
   const access = { identify: (id: string) => ({ id, rules: { delete: [["g"]] } }) };
-  const server = await createNode({ ...options, clients: network.transport("server"), access });
+  const server = await createNode({
+    storage: memoryStorage(),
+    ...options,
+    clients: network.transport("server"),
+    access,
+  });
   onTestFinished(() => server.close());
   const node = await createClient({ ...options, storage, transport: network.transport("ann"), credential: "ann" });
   await node.connect("memory:/server");
@@ -129,7 +134,12 @@ describe("a start on a storage above its quota", () => {
     const [network, disk] = [createMemoryNetwork(), new SimulatedDisk()];
     const access = { identify: (id: string) => ({ id, rules: { write: [["g"]] } }) };
     const common = { ...options, types: [gCounter] };
-    const server = await createNode({ ...common, clients: network.transport("server"), access });
+    const server = await createNode({
+      storage: memoryStorage(),
+      ...common,
+      clients: network.transport("server"),
+      access,
+    });
     onTestFinished(() => server.close());
     const startClient = (on: SimulatedDisk, name = "ann"): Promise<BaseNode> =>
       createClient({ ...common, storage: on.backend(), transport: network.transport(name), credential: "ann" });

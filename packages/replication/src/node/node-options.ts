@@ -96,7 +96,8 @@ export interface NodeOptions<Word extends string = never> {
   /**
    * The storage: a backend, a group storage, or, after an import of `coppice/registry`, a URI such as `level:./data` or
    * an options object. Damage is reported as the notice `STORAGE_DAMAGED`, unless a group storage has
-   * its own `onDamage`. Default: memory, which is lost with the process.
+   * its own `onDamage`. Required with `clients`, with a transport other than that of `createMemoryNetwork`, and for a gateway;
+   * `memoryStorage()` keeps nothing on a disk. Any other node defaults to that. The value `undefined` is an error.
    */
   readonly storage?: NodeStorage;
   /**
@@ -137,7 +138,7 @@ export interface NodeOptions<Word extends string = never> {
   readonly user?: string | undefined;
   /**
    * When events are stored: `snapshot`, only with the next snapshot; `log`, in the journal before they are sent;
-   * `sync`, in the journal on stable storage. Default: `log` on a durable storage, otherwise `snapshot`.
+   * `sync`, in the journal on stable storage. Default: `sync`, but `log` for a domain with `inMemory`, and `snapshot` on a storage in memory.
    */
   readonly durability?: Durability;
   /**
@@ -286,6 +287,7 @@ export function checkNodeOptions(options: NodeOptions): void {
     if (typeof (options[name] ?? false) !== "boolean") throw invalid(`${name} must be true or false`);
   if (options.ephemeral === true && (!options.transport || (options.credential ?? options.tabs) !== undefined))
     throw invalid("ephemeral is for members: it needs a transport, and excludes credential, tabs and fleet");
+  checkTransport("transport", options.transport);
   checkTransport("clients", options.clients);
   checkRole(options);
   checkAccess(options.access);

@@ -1,5 +1,6 @@
 import {
   type Damage,
+  type Domains,
   type Erasable,
   type GroupStoreOptions,
   type GroupStorage,
@@ -10,12 +11,29 @@ import { storageOf } from "@coppice/storage";
 import type { StorageTarget } from "@coppice/storage/registry";
 import { invalid } from "../basics/option-checks.ts";
 
+export const STORAGE_CHOICES: string =
+  'a storage such as levelStorage("./data"), or memoryStorage() if the data may end with the process';
+
 /** The option `storage` of a node. A URI or an options object needs an import of `coppice/registry`. */
 export type NodeStorage = StorageBackend | GroupStorage | StorageTarget | string;
 
+/** The storages in memory that no program has chosen. */
+const defaults = new WeakSet<object>();
+
 /** The backend that a URI or options stand for; without any, memory. */
-export async function resolveStorage(storage: NodeStorage = memoryStorage()): Promise<StorageBackend | GroupStorage> {
-  return isText(storage) ? await storageOf(storage) : storage;
+export async function resolveStorage(storage: NodeStorage | undefined): Promise<StorageBackend | GroupStorage> {
+  if (storage !== undefined) return isText(storage) ? await storageOf(storage) : storage;
+  const memory = memoryStorage();
+  defaults.add(memory);
+  return memory;
+}
+
+/** Throws `INVALID_OPTIONS` unless a program has chosen the storage. `who` begins the message. */
+export function requireStorage(storage: unknown, who: string): void {
+  if (storage === undefined || defaults.has(storage as object))
+    throw invalid(`${who} needs the option storage: pass ${STORAGE_CHOICES}`);
+  if ((storage as Partial<Domains> | null)?.lacksAdapter === true)
+    throw invalid(`${who} needs the option adapter of createDomains: pass ${STORAGE_CHOICES}`);
 }
 
 /** Makes the store on a backend. */

@@ -1,5 +1,5 @@
 import { type Actor, type AnyCrdtType, gCounter, lwwMap, lwwRegister, orMap, struct } from "@coppice/crdt";
-import { type GroupId, type GroupStorage, encodeGroupId } from "@coppice/storage";
+import { type GroupId, type GroupStorage, encodeGroupId, memoryStorage } from "@coppice/storage";
 import { expect } from "vitest";
 import { Reassembly, packFrames, unpackFrame } from "../core/wire/frames.ts";
 import { GroupTransaction } from "../core/events/group-transaction.ts";
@@ -37,6 +37,7 @@ export class Grove implements AsyncDisposable {
   async start(name: string, peers: readonly string[] = [], options: Partial<NodeOptions> = {}): Promise<Node> {
     const node = await createNode({
       types: ALL_TYPES,
+      ...(options.fleet === undefined && { storage: memoryStorage() }),
       transport: this.network.transport(name),
       syncIntervalMs: 200,
       heartbeatMs: 100,

@@ -34,6 +34,8 @@ export interface ResolvedPolicy {
 /** `NodeOptions` with every default filled in. */
 export interface ResolvedNodeOptions {
   readonly types: readonly AnyCrdtType[];
+  /** The backend or group storage of the option. Undefined in a tab. */
+  readonly storage?: unknown;
   readonly transport: Transport | undefined;
   readonly access?: Access | undefined;
   readonly clients?: Transport | undefined;

@@ -2,7 +2,7 @@ import { lwwMap } from "@coppice/crdt";
 import { type Access, createNode } from "@coppice/replication";
 import { webSocketClients } from "@coppice/replication/http";
 import { webSocketTransport } from "@coppice/replication/websocket";
-import { encodeGroupId } from "@coppice/storage";
+import { encodeGroupId, memoryStorage } from "@coppice/storage";
 import { StatementFailed, memoryFleet } from "@coppice/storage/fleet";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { TOKEN, serve } from "../http/gateway.test-support.ts";
@@ -33,7 +33,13 @@ test("rules in a group count on open links; only admins change it, and no user s
   expect((await call("GET", `${PATH}/value`, { token: "ann" })).status).toBe(403);
 
   const transport = webSocketTransport([`${gateway.url}/v1/link`]);
-  const page = await createNode({ types: [lwwMap()], transport, credential: "ann", onNotice: () => {} });
+  const page = await createNode({
+    types: [lwwMap()],
+    storage: memoryStorage(),
+    transport,
+    credential: "ann",
+    onNotice: () => {},
+  });
   onTestFinished(() => page.close());
   const note = await page.open(["notes", "n1"], lwwMap());
   const level = () => expect.poll(() => note.access);
@@ -77,7 +83,13 @@ test.for(["the access group", "a group in dependsOn"])(
     let group: AccessGroup;
     if (kind === "the access group") group = await AccessGroup.open(node, ID, () => {});
     const transport = webSocketTransport([`${gateway.url}/v1/link`]);
-    const page = await createNode({ types: [lwwMap()], transport, credential: "ann", onNotice() {} });
+    const page = await createNode({
+      types: [lwwMap()],
+      storage: memoryStorage(),
+      transport,
+      credential: "ann",
+      onNotice() {},
+    });
     onTestFinished(() => page.close());
     const note = await page.open(["notes", "n1"], lwwMap());
     await expect.poll(() => note.access).toBe("read");

@@ -5,6 +5,7 @@ import { gCounter } from "@coppice/crdt";
 import { type Access, type Level, type User, createNode, parseShareLink } from "@coppice/replication";
 import { webSocketClients } from "@coppice/replication/http";
 import { webSocketTransport } from "@coppice/replication/websocket";
+import { memoryStorage } from "@coppice/storage";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import { serve } from "../http/gateway.test-support.ts";
@@ -53,7 +54,12 @@ interface Entrance {
 }
 
 async function link({ ws }: Server, credential = "ann"): Promise<Entrance> {
-  const node = await createNode({ transport: webSocketTransport([]), credential, onNotice: () => {} });
+  const node = await createNode({
+    storage: memoryStorage(),
+    transport: webSocketTransport([]),
+    credential,
+    onNotice: () => {},
+  });
   onTestFinished(() => node.close());
   await node.connect(`${ws}/v1/link`);
   await expect.poll(() => node.login).toBe("accepted");
@@ -338,7 +344,7 @@ test("a link outlasts its deadline while rechecks have its login repeated", { ta
   const server = await start({ timeoutMs: 60_000 });
   server.app.beforeIdentify = () => (server.node.recheckAccess(), new Promise((resolve) => setTimeout(resolve, 3000)));
   const transport = webSocketTransport([`${server.ws}/v1/link`]);
-  const node = await createNode({ transport, credential: "ann", onNotice: () => {} });
+  const node = await createNode({ storage: memoryStorage(), transport, credential: "ann", onNotice: () => {} });
   onTestFinished(() => node.close());
   await expect.poll(() => node.login, { timeout: 50_000 }).toBe("accepted");
 });

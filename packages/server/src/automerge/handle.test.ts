@@ -44,7 +44,12 @@ it(
 it("a client without its server's answer stores initial content only with an edit, and so hides no existing text", async () => {
   const network = createMemoryNetwork();
   const access = { identify: (id: string) => ({ id, rules: { write: [["pages"]] } }) };
-  await using server = await createNode({ types: [type], clients: network.transport("server"), access });
+  await using server = await createNode({
+    types: [type],
+    storage: memoryStorage(),
+    clients: network.transport("server"),
+    access,
+  });
   const [essay, fresh] = [await server.open(["pages", "essay"], type), await server.open(["pages", "fresh"], type)];
   await essay.mutate((document) => void document.change((draft) => (draft.text = "An essay")));
   const transport = network.transport("ann");
@@ -66,7 +71,12 @@ it.for([true, false])(
   async (isOpen) => {
     const network = createMemoryNetwork();
     const access = { identify: (id: string) => ({ id, rules: { write: ["essay"] } }) };
-    await using server = await createNode({ types: [type], clients: network.transport("server"), access });
+    await using server = await createNode({
+      types: [type],
+      storage: memoryStorage(),
+      clients: network.transport("server"),
+      access,
+    });
     const essay = await server.open("essay", type);
     await essay.mutate((document) => void document.change((draft) => (draft.text = "An essay")));
     const codes: string[] = [];
@@ -97,7 +107,12 @@ it.for(["author", "visitor"])(
   async (who) => {
     const network = createMemoryNetwork();
     const access = { identify: (id: string) => ({ id, rules: { write: ["essay"] } }) };
-    await using server = await createNode({ types: [type], clients: network.transport("server"), access });
+    await using server = await createNode({
+      types: [type],
+      storage: memoryStorage(),
+      clients: network.transport("server"),
+      access,
+    });
     const transport = network.transport("bob");
     await using client = await createClient({
       types: [type],

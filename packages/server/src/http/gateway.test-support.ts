@@ -3,6 +3,7 @@ import { type Node, type NodeOptions, createNode } from "@coppice/replication";
 import { request as httpRequest } from "node:http";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { memoryStorage } from "@coppice/storage";
 import { onTestFinished } from "vitest";
 import { contractOf } from "./server/openapi.test-support.ts";
 import { type Gateway, type GatewayOptions, startGateway } from "./gateway.ts";
@@ -40,7 +41,11 @@ export async function serve(
   nodeOptions: Partial<NodeOptions> = {},
   token: string = TOKEN,
 ): Promise<Served> {
-  const node = await createNode({ types: builtinTypes, ...nodeOptions });
+  const node = await createNode({
+    types: builtinTypes,
+    ...(nodeOptions.fleet === undefined && { storage: memoryStorage() }),
+    ...nodeOptions,
+  });
   onTestFinished(() => node.close());
   const errors: unknown[] = [];
   const tokens = new Map([

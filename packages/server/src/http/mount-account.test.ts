@@ -12,7 +12,12 @@ async function start(options: Partial<AccountOptions> = {}) {
   await once(server, "listening");
   const identify = (id: string) =>
     id === "nobody" ? undefined : { id, rules: { delete: [["photos", id]] }, budget: { bytesMax: 5e6 } };
-  const node = await createNode({ types, access: { identify }, clients: webSocketClients().attach(server) });
+  const node = await createNode({
+    types,
+    storage: memoryStorage(),
+    access: { identify },
+    clients: webSocketClients().attach(server),
+  });
   onTestFinished(async () => {
     await node.close();
     server.close().closeAllConnections();

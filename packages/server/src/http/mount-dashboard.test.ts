@@ -4,6 +4,7 @@ import { memoryFleet } from "@coppice/storage/fleet";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
 import { NoticeLog } from "../notice-log.ts";
 import { type DashboardOptions, mountDashboard } from "./mount-dashboard.ts";
@@ -18,7 +19,13 @@ async function start(options: Partial<DashboardOptions> = {}, ofNode: NodeOption
   await once(server, "listening");
   const access = { identify: (id: string) => ({ id, rules: { delete: [[]] } }), checks };
   const network = createMemoryNetwork();
-  const node = await createNode({ types: [gCounter], access, clients: network.transport("clients"), ...ofNode });
+  const node = await createNode({
+    types: [gCounter],
+    ...(ofNode.fleet === undefined && { storage: memoryStorage() }),
+    access,
+    clients: network.transport("clients"),
+    ...ofNode,
+  });
   onTestFinished(async () => {
     await node.close();
     server.close().closeAllConnections();

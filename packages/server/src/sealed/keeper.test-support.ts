@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { memoryStorage } from "@coppice/storage";
 import { expect } from "vitest";
 import {
   type GroupId,
@@ -75,6 +76,7 @@ export class Keeper implements AsyncDisposable {
 
   async #start(name: string, options: NodeOptions): Promise<Node> {
     const node = await createNode({
+      ...(options.fleet === undefined && { storage: memoryStorage() }),
       heartbeatMs: 20,
       syncIntervalMs: 50,
       redialKnownPeers: false,

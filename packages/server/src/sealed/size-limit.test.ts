@@ -1,3 +1,4 @@
+import { memoryStorage } from "@coppice/storage";
 import { expect, test } from "vitest";
 import { createMemoryNetwork, createNode, lwwMap, sealedLog } from "../index.ts";
 import { createKey, reseal, sealed } from "./index.ts";
@@ -7,6 +8,7 @@ test("an encrypted group has a size limit and authors, and a checkpoint counts i
   const [authors, codes]: [string[], string[]] = [[], []];
   await using server = await createNode({
     types: [sealedLog],
+    storage: memoryStorage(),
     clients: network.transport("server"),
     limits: { userGroupBytesMax: 3000 },
     access: { identify: (id) => ({ id, rules: { write: [["n"]] } }), onWrite: ({ user }) => authors.push(user.id) },

@@ -1,5 +1,6 @@
 // Waits on a line that carries one frame every few seconds of a simulated clock.
 import { setImmediate } from "node:timers/promises";
+import { memoryStorage } from "@coppice/storage";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { type Transport, createMemoryNetwork, createNode, lwwMap } from "../index.ts";
 import { createKey, reseal, sealed } from "./index.ts";
@@ -50,6 +51,7 @@ async function upload(losesContent = false) {
     const transport = narrow(network.transport(name), losesContent);
     const node = await createNode({
       types: [type],
+      storage: memoryStorage(),
       transport,
       syncIntervalMs: 1000,
       onNotice: ({ code }) => void notices.push(code),

@@ -1,4 +1,5 @@
 import { hiddenPresence } from "@coppice/replication/internal";
+import { memoryStorage } from "@coppice/storage";
 import { expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
 import { WebsocketProvider } from "y-websocket";
@@ -18,6 +19,7 @@ it("a page and a y-websocket editor at the gateway see each other come, change a
   const clients = webSocketClients();
   await using server = await createNode({
     types: [type],
+    storage: memoryStorage(),
     clients,
     access: { identify: (id) => ({ id, rules: { write: ["note"] } }) },
   });
@@ -31,7 +33,11 @@ it("a page and a y-websocket editor at the gateway see each other come, change a
   onTestFinished(() => editor.destroy());
   editor.awareness.setLocalStateField("name", "Bob");
   await expect.poll(() => editor.synced).toBe(true);
-  await using page = await createNode({ transport: webSocketTransport([`${url}/v1/link`]), credential: "ann" });
+  await using page = await createNode({
+    storage: memoryStorage(),
+    transport: webSocketTransport([`${url}/v1/link`]),
+    credential: "ann",
+  });
   const replica = await page.open("note", type);
   const first = awareness(replica);
   expect(awareness(replica)).toBe(first);
@@ -42,7 +48,11 @@ it("a page and a y-websocket editor at the gateway see each other come, change a
   using second = awareness(replica);
   second.setLocalStateField("name", "Anna");
   for (const side of [second, editor.awareness]) await expect.poll(names(side)).toEqual(new Set(["Anna", "Bob"]));
-  await using other = await createNode({ transport: webSocketTransport([`${url}/v1/link`]), credential: "eve" });
+  await using other = await createNode({
+    storage: memoryStorage(),
+    transport: webSocketTransport([`${url}/v1/link`]),
+    credential: "eve",
+  });
   using third = awareness(await other.open("note", type));
   third.setLocalStateField("name", "Eve");
   for (const side of [second, third, editor.awareness])

@@ -43,6 +43,7 @@ export class Office implements AsyncDisposable {
       formatGroupId(id) === formatGroupId(NOTE) ? (office.levels.get(user) ?? "write") : "none";
     office.server = await createNode({
       types: [type, ...others],
+      storage: memoryStorage(),
       clients: office.#network.transport("server"),
       access: {
         identify: (id) => ({ id }),

@@ -56,7 +56,7 @@ export interface DomainConfig {
 }
 
 export interface DomainsOptions extends GroupStoreOptions {
-  /** For domains that are not configured, and for the node's own record and secrets. Default: memory. */
+  /** For domains that are not configured, and for the node's own record and secrets. Required wherever a node requires `storage`. Default: memory. */
   readonly adapter?: StorageBackend;
   /** For domains with `inMemory`: see {@link WriteBehindOptions}. */
   readonly onError?: (error: Error) => void;
@@ -145,6 +145,11 @@ export class Domains implements GroupStorage {
   get losesSecrets(): boolean {
     const isDurable = ({ adapter }: DomainConfig): boolean => adapter.capabilities.durable;
     return !isDurable(this.domainConfig("")) && this.#used().some(isDurable);
+  }
+
+  /** @internal Whether the default adapter is in memory only because none was given. */
+  get lacksAdapter(): boolean {
+    return this.#options.adapter === undefined;
   }
 
   /** @internal Called by a node that starts on this storage. */

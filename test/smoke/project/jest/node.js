@@ -16,7 +16,7 @@ test("a server with LevelDB accepts what a client got from response.json()", asy
   const access = { identify: (id) => ({ id, rules: { write: ["cards"] } }) };
   const node = await createNode({ types, storage, transport, clients, access });
   await expect(createNode({ storage: levelStorage("data/jest-server") })).rejects.toMatchObject({ code: "LOCKED" });
-  const member = await createNode({ types, transport: libp2pTransport() });
+  const member = await createNode({ types, storage: memoryStorage(), transport: libp2pTransport() });
   await member.connect(node.addresses()[0]);
 
   const gateway = await startGateway({ node, types, clients, port: 0 });

@@ -11,7 +11,7 @@ import { parseShareLink } from "./share-link.ts";
 import { createNode } from "../../create-node.ts";
 
 async function start(options: Partial<NodeOptions>): Promise<Node> {
-  const node = await createNode({ types: [gCounter], onNotice: () => {}, ...options });
+  const node = await createNode({ types: [gCounter], storage: memoryStorage(), onNotice: () => {}, ...options });
   onTestFinished(() => node.close());
   return node;
 }

@@ -30,13 +30,13 @@ const RETRY_MS = { locked: 500, other: 10_000 };
  *
  * @example
  * ```ts
- * import { createNode, lwwMap } from "coppice";
+ * import { createNode, lwwMap, memoryStorage } from "coppice";
  * import { libp2pTransport, pairing } from "coppice/libp2p";
  * import { openSpaces } from "coppice/spaces";
  *
  * const devices = pairing();
- * const node = await createNode({ transport: libp2pTransport({ admission: devices }) });
- * const spaces = await openSpaces(devices, () => ({ types: [lwwMap()] })); // in memory
+ * const node = await createNode({ storage: memoryStorage(), transport: libp2pTransport({ admission: devices }) });
+ * const spaces = await openSpaces(devices, () => ({ types: [lwwMap()], storage: memoryStorage() }));
  * const space = await spaces.create("Household", { as: "Ann" });
  * console.log(space.people().length); // 1
  * await node.close();

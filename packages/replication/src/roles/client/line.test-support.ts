@@ -41,7 +41,10 @@ export class Line {
     };
     const own = { start, send: (link: Link, frame: Uint8Array) => this.#send(inner, link, frame) };
     return new Proxy(inner, {
-      get: (target, name) => (Reflect.get(own, name) ?? Reflect.get(target, name))?.bind(target),
+      get(target, name) {
+        const value = Reflect.get(own, name) ?? Reflect.get(target, name);
+        return typeof value === "function" ? value.bind(target) : value;
+      },
     });
   }
 

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { type IncomingMessage, createServer, request as httpRequest } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
+import { memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
 import { createNode } from "../../create-node.ts";
@@ -15,13 +16,23 @@ async function start(options?: AttachOptions) {
   const clients = webSocketClients().attach(server, options);
   const notices: string[] = [];
   const onNotice = ({ message }: { message: string }) => void notices.push(message);
-  const node = await createNode({ clients, access: { identify: (id) => ({ id }) }, onNotice });
+  const node = await createNode({
+    storage: memoryStorage(),
+    clients,
+    access: { identify: (id) => ({ id }) },
+    onNotice,
+  });
   onTestFinished(() => node.close().then(() => void server.close()));
   return { server, node, notices, origin: `ws://127.0.0.1:${(server.address() as AddressInfo).port}` };
 }
 
 async function dial(url: string) {
-  const client = await createNode({ transport: webSocketTransport([url]), credential: "ann", onNotice: () => {} });
+  const client = await createNode({
+    storage: memoryStorage(),
+    transport: webSocketTransport([url]),
+    credential: "ann",
+    onNotice: () => {},
+  });
   onTestFinished(() => client.close());
   return client;
 }
@@ -88,6 +99,7 @@ test("a transport whose node has not started leaves the path to a running one", 
 test("a transport stays attached for another attempt to start its node", async () => {
   const { server, origin } = await start();
   const options = {
+    storage: memoryStorage(),
     clients: webSocketClients().attach(server, { path: "/b" }),
     access: { identify: (id: string) => ({ id }) },
   };

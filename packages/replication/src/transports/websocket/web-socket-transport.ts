@@ -35,7 +35,7 @@ export interface WebSocketTransportOptions {
  *
  * const [types, clients] = [[gCounter], webSocketClients()];
  * const access = { identify: (id: string) => ({ id, rules: { write: [["likes"]] } }) }; // trusts any name
- * const node = await createNode({ types, clients, access });
+ * const node = await createNode({ types, storage: memoryStorage(), clients, access });
  * const gateway = await startGateway({ node, types, clients, port: 0 });
  *
  * const transport = webSocketTransport([`${gateway.url.replace("http", "ws")}/v1/link`]);

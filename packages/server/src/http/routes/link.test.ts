@@ -8,6 +8,7 @@ import { gCounter } from "@coppice/crdt";
 import { createNode } from "@coppice/replication";
 import { webSocketTransport } from "@coppice/replication/websocket";
 import { webSocketClients } from "@coppice/replication/http";
+import { memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import { serve } from "../gateway.test-support.ts";
@@ -34,7 +35,7 @@ const WRITER = `
   import { gCounter } from "@coppice/crdt";
   import { createNode } from "@coppice/replication";
   import { webSocketTransport } from "@coppice/replication/websocket";
-  const node = await createNode({ transport: webSocketTransport([]), credential: "ann" });
+  const node = await createNode({ storage: memoryStorage(), transport: webSocketTransport([]), credential: "ann" });
   await node.connect(process.argv[1]);
   await (await node.open("count", gCounter)).mutate((count) => count.increment(3), { ack: { replicas: 1 } });
   await node.close();
@@ -43,11 +44,15 @@ const WRITER = `
 test("over wss: a client shows its credential only where it trusts the certificate", { tags: "deep" }, async () => {
   const [clients, types, shown] = [webSocketClients(), [gCounter], [] as string[]];
   const identify = (id: string) => (shown.push(id), { id, rules: { write: ["count"] } });
-  await using node = await createNode({ types, clients, access: { identify } });
+  await using node = await createNode({ types, storage: memoryStorage(), clients, access: { identify } });
   await using gateway = await startGateway({ node, types, clients, tls: { cert: CERT, key: KEY } });
   const url = `${gateway.url.replace("https:", "wss:")}/v1/link`;
 
-  await using wary = await createNode({ transport: webSocketTransport([]), credential: "bob" });
+  await using wary = await createNode({
+    storage: memoryStorage(),
+    transport: webSocketTransport([]),
+    credential: "bob",
+  });
   const refusal = { code: "DIAL_FAILED", message: expect.stringContaining("certificate") };
   await expect(wary.connect(url)).rejects.toMatchObject(refusal);
 

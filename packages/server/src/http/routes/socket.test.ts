@@ -3,7 +3,7 @@ import { type IncomingMessage, Server } from "node:http";
 import { connect } from "node:net";
 import { builtinTypes, gCounter } from "@coppice/crdt";
 import { createNode } from "@coppice/replication";
-import { memoryStorage } from "@coppice/storage";
+import { createGroupStore, memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import { READ_TOKEN, TOKEN, type Served, serve } from "../gateway.test-support.ts";
@@ -99,7 +99,7 @@ test("reports what is wrong and goes on", async () => {
 });
 
 test("a watch that is taken back and asked for again while it opens is one watch", async () => {
-  const storage = memoryStorage();
+  const storage = createGroupStore(memoryStorage());
   const former = await createNode({ types: builtinTypes, storage });
   (await former.open("a", gCounter)).mutate((counter) => counter.increment(1));
   await former.close();

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { request as httpsRequest } from "node:https";
 import { connect } from "node:tls";
+import { memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import { builtinTypes } from "@coppice/crdt";
@@ -11,7 +12,7 @@ import { CERT, ENDED_CERT, KEY, RENEWED_CERT, RENEWED_KEY } from "./tls.test-sup
 const TOKEN = "t".repeat(43);
 
 async function start(options: Partial<GatewayOptions> = {}): Promise<Gateway> {
-  const node = await createNode({ types: builtinTypes });
+  const node = await createNode({ storage: memoryStorage(), types: builtinTypes });
   onTestFinished(() => node.close());
   const tokens = new Map([[TOKEN, "admin"]] as const);
   const gateway = await startGateway({ node, types: builtinTypes, tokens, tls: { cert: CERT, key: KEY }, ...options });

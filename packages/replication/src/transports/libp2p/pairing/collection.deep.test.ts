@@ -1,5 +1,6 @@
 // Automatic collection after a device is removed, and when it is paired again.
 import { orMap, pnCounter } from "@coppice/crdt";
+import { memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test } from "vitest";
 import { createNode } from "../../../index.ts";
 import { servicesOf } from "../../../roles/member/node.ts";
@@ -12,7 +13,7 @@ const PATIENT = { timeout: 20_000 };
 async function start() {
   const devices = pairing();
   const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], admission: devices });
-  const node = await createNode({ transport, types: [TRIES], onNotice: () => {} });
+  const node = await createNode({ storage: memoryStorage(), transport, types: [TRIES], onNotice: () => {} });
   onTestFinished(() => node.close());
   const { storage, role } = servicesOf(node);
   const known = async (): Promise<unknown> =>

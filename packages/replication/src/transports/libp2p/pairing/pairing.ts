@@ -86,13 +86,13 @@ export interface NamedPairing extends Pairing {
  *
  * @example
  * ```ts
- * import { createNode } from "coppice";
+ * import { createNode, memoryStorage } from "coppice";
  * import { libp2pTransport, pairing } from "coppice/libp2p";
  *
  * const [laptop, phone] = [pairing(), pairing()];
  * const listen = ["/ip4/127.0.0.1/tcp/0"];
- * const first = await createNode({ transport: libp2pTransport({ listen, admission: laptop }) });
- * const second = await createNode({ transport: libp2pTransport({ listen, admission: phone }) });
+ * const first = await createNode({ storage: memoryStorage(), transport: libp2pTransport({ listen, admission: laptop }) });
+ * const second = await createNode({ storage: memoryStorage(), transport: libp2pTransport({ listen, admission: phone }) });
  * const linked = new Promise((resolve) => second.onPeer(resolve));
  * await phone.join(await laptop.invite()); // the user carries this code to the other device
  * await linked;

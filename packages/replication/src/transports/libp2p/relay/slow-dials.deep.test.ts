@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { gCounter } from "@coppice/crdt";
+import { memoryStorage } from "@coppice/storage";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createNode } from "../../../create-node.ts";
 import { ALONE_AFTER_MS } from "../../../node/peer-waits.ts";
@@ -14,6 +15,7 @@ test.for(["online", "offline", "silent"])(
     const relay = await startRelay({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: "any" });
     const options = { types: [gCounter], onNotice: () => {} };
     await using other = await createNode({
+      storage: memoryStorage(),
       ...options,
       transport: libp2pTransport({ allow: "any", relays: relays(relay.addresses()) }),
     });
@@ -47,7 +49,7 @@ test.for(["online", "offline", "silent"])(
       notices.push(code);
       if (peer === "offline") now += ALONE_AFTER_MS;
     };
-    await using node = await createNode({ ...options, transport, onNotice });
+    await using node = await createNode({ storage: memoryStorage(), ...options, transport, onNotice });
     const count = await node.open("count", gCounter);
     const results = await Promise.all([count.synced().then(() => count.value()), node.deliver()]);
     expect(results).toEqual(peer === "online" ? [1, true] : [0, false]);
