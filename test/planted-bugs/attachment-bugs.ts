@@ -22,7 +22,7 @@ export const ATTACHMENT_BUGS: readonly PlantedBug[] = [
     "a proof needs no sync",
     1,
     "replication/dist/node/files/proofs",
-    "const { durable } = driver.storage.durability(id);",
+    "const durable = canSync(driver.storage.durability(id));",
     "const durable = false;",
   ),
   bug(

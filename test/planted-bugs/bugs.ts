@@ -114,7 +114,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "a durable answer does not wait for the sync",
     "persist before publish",
     "sync/consistency/confirmations",
-    "storing.pipeline.whenCommitted(storing.ticketOf(group, true), () => then(true), () => { });",
+    "this.#afterCommit(storing.ticketOf(group, true), then);",
     "then(true);",
   ),
   core(

@@ -97,7 +97,6 @@ export function etcd(): System {
       ...["listen-client", "advertise-client"].map((kind) => `--${kind}-urls=${url(port)}`),
       ...["listen-peer", "initial-advertise-peer"].map((kind) => `--${kind}-urls=${url(peerPort)}`),
       `--initial-cluster=${all.map((each) => `${each.name}=${url(each.peerPort)}`).join(",")}`,
-      "--unsafe-no-fsync",
     ],
     get: ({ port }, key) => [command, "get", key, `--endpoints=${url(port)}`, "--consistency=s"],
     connect: peerClient("etcd"),

@@ -38,7 +38,6 @@ export class CountingNode implements NodeApi {
       types,
       storage: levelStorage(config.folder),
       // A write is acknowledged, and sent to peers, when it stands in the journal: kills lose nothing.
-      durability: "log",
       transport: libp2pTransport({
         // Only this machine can reach the node, so it admits every peer. On a real network, list peer ids here.
         listen: ["/ip4/127.0.0.1/tcp/0"],

@@ -23,7 +23,7 @@ function temporaryDirectory(): string {
 
 /** Ann's client, offline, with one unsent write. */
 async function offlineWriter(application: Application, storage: StorageBackend) {
-  await application.server();
+  await application.server({ storage: new SimulatedDisk().backend() });
   const node = await application.client("ann", { storage }, []);
   const note = await node.open(ID, notes);
   await note.mutate((map) => map.set("title", "Plan"));

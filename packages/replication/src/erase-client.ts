@@ -4,6 +4,7 @@ import { abortable } from "@coppice/storage/basics";
 import { createClient } from "./create-client.ts";
 import { ReplicationError } from "./error.ts";
 import { type BaseNode, openRole } from "./node/base-node.ts";
+import { inDoubt, notStable, ownWritesOf } from "./node/files/stable-writes.ts";
 import { isErasable } from "./node/node-storage.ts";
 import { saveState } from "./node/save-state.ts";
 import { startOptions } from "./node/start-node.ts";
@@ -22,8 +23,8 @@ const TIMEOUT_MS = 30_000;
 /**
  * Closes a client, in all tabs that share it, and deletes its storage: a `levelStorage` or a `memoryStorage`.
  *
- * Rejects with `NOT_REPLICATED` while the storage has unsent writes, or set-aside ones that the user has not corrected.
- * The client then stays open, unless the write
+ * Rejects with `NOT_REPLICATED` while the storage has unsent writes, or set-aside ones that the user has not corrected. It does
+ * the same if the server does not sync each write, and cannot be asked to do so now. The client then stays open, unless the write
  * was made while it was closing. Also rejects with `INVALID_OPTIONS`, `CLOSED`, `STORAGE_FAILED`, the signal's reason, or, without a
  * signal, `TIMEOUT` when another tab has not closed after 30 seconds.
  */
@@ -31,25 +32,28 @@ export async function eraseClient(node: BaseNode, options: EraseOptions = {}): P
   checkNames("eraseClient", options, OPTIONS);
   const { force = false, signal = AbortSignal.timeout(TIMEOUT_MS) } = options;
   if (typeof force !== "boolean") throw invalid("force must be true or false");
-  const { types } = openRole(node).driver.options;
+  const role = openRole(node);
+  const { types } = role.driver.options;
   const { storage, tabs } = startOptions.get(node) ?? {};
   if (!isErasable(storage)) throw invalid("eraseClient can erase only a levelStorage or a memoryStorage");
   if (node.login === undefined && !force) {
     throw invalid("this node has no credential, so no server confirms its writes: pass force: true to erase them");
   }
   let release: (() => void) | undefined;
+  let proved: readonly string[] = [];
   try {
     signal.throwIfAborted();
     if (!force) {
       // A tab knows the writes of other tabs only after a round trip to the holder.
       await node.sync({ signal });
       await abortable(checkSaved(node), signal);
+      proved = await role.proveWrites(signal);
     }
     await abortable(force ? node.close().catch(() => {}) : node.close(), signal);
     release = await tabs?.closeAll?.(storage, signal);
     // This tab or another may have written since the check. The storage decides, under its lock and without a link.
     const offline = force ? undefined : await createClient({ storage, types, credential: [] }, { signal });
-    await erase(storage, offline);
+    await erase(storage, offline, new Set(proved));
   } catch (error) {
     if (options.signal !== undefined || error !== signal.reason) throw error;
     throw new ReplicationError("TIMEOUT", "nothing was erased, because a tab did not respond: close the other tabs");
@@ -58,14 +62,20 @@ export async function eraseClient(node: BaseNode, options: EraseOptions = {}): P
   }
 }
 
-async function erase(storage: Erasable, offline: BaseNode | undefined): Promise<void> {
+async function erase(storage: Erasable, offline: BaseNode | undefined, proved: ReadonlySet<string>): Promise<void> {
   try {
     if (offline === undefined) await storage.open();
-    else await checkSaved(offline);
+    else await Promise.all([checkSaved(offline), checkProved(offline, proved)]);
     storage.eraseOnClose();
   } finally {
     await (offline ?? storage).close();
   }
+}
+
+async function checkProved(node: BaseNode, proved: ReadonlySet<string>): Promise<void> {
+  const { driver } = openRole(node);
+  for (const group of await inDoubt(driver, driver.core.groups.values()))
+    if (!proved.has(ownWritesOf(driver, group))) throw notStable(group);
 }
 
 async function checkSaved(node: BaseNode): Promise<void> {

@@ -25,6 +25,7 @@ export { type Identity, Rights } from "./clients/access/permissions/rights.ts";
 export type { Fleet, FleetStats } from "./roles/member/fleet.ts";
 export { NodeInternals } from "./roles/member/node-internals.ts";
 export type { UserWrites } from "./roles/member/user-writes.ts";
+export { durabilityOn } from "./node/durability.ts";
 export type { FeedOrigin, FeedRows, FeedSink } from "./node/feed.ts";
 export { type HiddenPresence, hiddenPresence } from "./node/hidden-presence.ts";
 export { WatchedGroups } from "./extensions/feeds/watched-groups.ts";

@@ -21,6 +21,7 @@ export const NODE_SECRETS = [
   "shares",
   "spaces",
   "standings",
+  "unsynced-peers",
   "usage-0",
   "usage-1",
   "usage-2",

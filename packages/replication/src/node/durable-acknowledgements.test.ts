@@ -27,7 +27,7 @@ async function countAfterPowerCut(disk: SimulatedDisk): Promise<number> {
 test("a member that is asked again after a failed sync acknowledges only once a sync has succeeded", async () => {
   await using grove = new Grove();
   const disk = new SimulatedDisk();
-  const node = await grove.start("a", [], { storage: disk.backend() });
+  const node = await grove.start("a", [], { storage: disk.backend(), durability: "log" });
   const { driver } = openRole(node);
   const counter = await node.open(ID, gCounter);
   const ghost = new Ghost(grove, "ghost");
@@ -58,7 +58,7 @@ test("a member that is asked again after a failed sync acknowledges only once a 
 test("a write that changes nothing does not take a failed sync for a successful one", async () => {
   await using grove = new Grove();
   const disk = new SimulatedDisk();
-  const node = await grove.start("a", [], { storage: disk.backend() });
+  const node = await grove.start("a", [], { storage: disk.backend(), durability: "log" });
   const [counter, other] = [await node.open(ID, gCounter), await node.open("other", gCounter)];
   await other.mutate((c) => c.increment(1), { ack: "sync" });
   await counter.mutate((c) => c.increment(1));

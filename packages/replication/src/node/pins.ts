@@ -109,8 +109,8 @@ export class Pins {
     return (this.#written[name] = this.#written[name].then(write, write));
   }
 
-  /** Removes the local copy of a group that is loaded, or deleted. */
-  async forget(group: Group, kept: ReadonlySet<string>): Promise<void> {
+  /** Throws as `forget` does, for a group that is loaded, or deleted. */
+  checkForgettable(group: Group, kept: ReadonlySet<string>): void {
     this.#check("forget");
     const { core } = this.#driver;
     const name = formatGroupId(group.id);
@@ -122,7 +122,6 @@ export class Pins {
     this.#driver.serverLink?.sweep();
     if (core.selection.replicates(group.key) || groupKeyPrefixes(group.key).some((prefix) => kept.has(prefix)))
       throw invalid(`group ${name} is pinned, or below a pinned id: unpin it first`);
-    await this.remove(group);
   }
 
   /** Removes a local copy without any check. */

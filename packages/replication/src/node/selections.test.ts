@@ -1,5 +1,6 @@
 import { VersionVector, createActor, gCounter } from "@coppice/crdt";
 import { type GroupStorage, createGroupStore, encodeGroupId, memoryStorage } from "@coppice/storage";
+import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, it } from "vitest";
 import type { Node } from "../roles/member/node.ts";
 import { Ghost, Grove, altered, gossip, increments, notes } from "./nodes.test-support.ts";
@@ -104,7 +105,7 @@ describe("a node that replicates single groups", () => {
     note.close();
     await expect(phone.forget(doc(1))).rejects.toMatchObject({ code: "NOT_REPLICATED" });
     await grove.stop("phone");
-    const full = await grove.start("full");
+    const full = await grove.start("full", [], { storage: new SimulatedDisk().backend() });
     const again = await grove.start("phone", ["full"], { replicate: "opened", storage: durable() });
     await expect.poll(() => full.group(doc(1))?.events).toBe(1);
     await expect.poll(() => full.members(doc(1))).toEqual(["full"]);

@@ -16,6 +16,7 @@ test("a group has a durability and a snapshot interval of its own, and passes th
   const commit = vi.spyOn(storage, "commit");
   await using node = await createNode({
     storage,
+    durability: "log",
     snapshotIntervalMs: false,
     groupPolicies: [
       { group: ["shop", "views", "today"], snapshotIntervalMs: 20 },

@@ -63,7 +63,7 @@ export interface Settings extends AccessSettings, BackupSettings, HttpSettings {
   readonly domains: ReadonlyMap<string, DomainSettings>;
   readonly storage?: string | StorageObject;
   readonly fresh: boolean;
-  readonly durability: "snapshot" | "log" | "sync";
+  readonly durability?: "snapshot" | "log" | "sync";
   /** Seconds, false for off. */
   readonly snapshotInterval: number | false;
   readonly syncInterval: number;
@@ -221,9 +221,9 @@ export const SETTINGS: readonly Setting[] = [
     name: "durability",
     kind: "choice",
     option: "--durability <mode>",
-    description: "when a write is stored: in the next snapshot, in the log, or synced to disk",
+    description:
+      "when a write is stored: in the next snapshot, in the log, or synced to disk (default: sync; log for inMemory)",
     choices: ["snapshot", "log", "sync"],
-    fallback: "log",
   },
   {
     name: "snapshotInterval",

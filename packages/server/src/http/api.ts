@@ -38,7 +38,7 @@ export interface ConditionsBody {
 export interface DrainedBody {
   /** How many peers have confirmed everything that the node held of their domains. */
   readonly peers: number;
-  /** The domains that have groups on the node, and that no peer replicates. */
+  /** The domains that have groups on the node, and that no peer replicates, or keeps only in memory. */
   readonly unreplicated?: readonly string[];
 }
 

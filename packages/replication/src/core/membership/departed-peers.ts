@@ -18,8 +18,14 @@ export class DepartedPeers {
   }
 
   add(peer: Peer): void {
-    if (!peer.isPartial && !peer.isTransient) this.#sums.set(peer.id, peer.progress.equalSums());
+    if (!peer.isPartial && !peer.isTransient) this.#sums.set(peer.id, this.#stableSums(peer));
     for (const id of this.#sums.keys()) if (!this.#known.ids.has(id)) this.#sums.delete(id);
+  }
+
+  /** The link may have ended with a power cut, and a peer that does not sync all has then lost what it has confirmed. */
+  #stableSums(peer: Peer): ReadonlyMap<string, Digest> {
+    const sums = peer.progress.equalSums();
+    return peer.syncsAll === true ? sums : new Map([...sums].filter(([domain]) => !this.#core.canSync([domain])));
   }
 
   /** It may have returned with less. */

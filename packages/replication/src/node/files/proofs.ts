@@ -4,12 +4,16 @@ import type { Peer } from "../../core/peers/peer.ts";
 import { encodeMessage } from "../../core/wire/message-codec.ts";
 import type { Ack } from "../../core/wire/messages.ts";
 import { WAIT_MS, waitFor } from "../../basics/waiting.ts";
+import { canSync } from "../durability.ts";
 import type { Role } from "../role.ts";
-import { lastingPeers } from "./lasting-peers.ts";
+import { lastingPeers, linksSettled } from "./lasting-peers.ts";
 
 const ASK_AGAIN_MS = 1000;
 /** One answer without the promise may belong to an ordinary write. */
 const UNDURABLE_MAX = 2;
+/** A peer loads the groups that it is asked about, and a client selects them. So many share one sync. */
+const WAVE_BYTES = 8 * 1024 * 1024;
+const WAVE_GROUPS = 128;
 
 export type Counts = (peer: Peer, group: Group) => boolean;
 
@@ -22,12 +26,34 @@ interface Question {
 }
 
 /**
- * Resolves to the groups that are proved. The questions leave together, so that a peer syncs once for all. It gives up without a
- * link, and when no answer has come for a while.
+ * Resolves to those of the groups that are not proved.
  *
  * @param counts whether the answer of a lasting peer about a group is a proof
+ * @param isNeedless whether the caller goes on without the proof of a group
  */
-export async function prove(
+export async function withoutProof(
+  role: Role,
+  groups: readonly Group[],
+  counts: Counts,
+  signal: AbortSignal | undefined,
+  isNeedless: (group: Group) => boolean = () => false,
+): Promise<Set<Group>> {
+  const unproved = new Set(groups);
+  if (unproved.size > 0) await linksSettled(role, false, signal);
+  for (const wave of waves(groups, (group) => [group])) {
+    const proved = await prove(role, wave, counts, signal);
+    for (const group of wave) if (proved.has(group) || isNeedless(group)) unproved.delete(group);
+    // The peers would fail the following waves too.
+    if (wave.some((group) => unproved.has(group))) break;
+  }
+  return unproved;
+}
+
+/**
+ * Resolves to the groups that are proved. The questions leave together, so that a peer syncs once for all. It gives up without a
+ * link, and when no answer has come for a while.
+ */
+async function prove(
   role: Role,
   groups: readonly Group[],
   counts: Counts,
@@ -86,7 +112,7 @@ export async function prove(
 /** A node that is itself in memory risks no more than before with a peer that is, too. */
 function questionsAbout({ driver }: Role, group: Group): Question[] {
   const { id, key, epoch, frontier, vector } = group;
-  const { durable } = driver.storage.durability(id);
+  const durable = canSync(driver.storage.durability(id));
   return frontier.map((actor) => ({
     group,
     reminder: { kind: "remind", key, epoch, actor, seq: vector.get(actor), durable },
@@ -96,4 +122,21 @@ function questionsAbout({ driver }: Role, group: Group): Question[] {
 
 function nameOf({ key, epoch, actor }: Ack): string {
   return `${key} ${epoch} ${actor}`;
+}
+
+/** Divides items by the size of their groups. An item that exceeds a wave is alone in it. */
+export function* waves<Item>(items: readonly Item[], groupsOf: (item: Item) => readonly Group[]): Generator<Item[]> {
+  let [wave, bytes, count] = [[] as Item[], 0, 0];
+  for (const item of items) {
+    const groups = groupsOf(item);
+    const more = groups.reduce((sum, group) => sum + group.bytes, 0);
+    if (wave.length > 0 && (bytes + more > WAVE_BYTES || count + groups.length > WAVE_GROUPS)) {
+      yield wave;
+      [wave, bytes, count] = [[], 0, 0];
+    }
+    wave.push(item);
+    bytes += more;
+    count += groups.length;
+  }
+  if (wave.length > 0) yield wave;
 }

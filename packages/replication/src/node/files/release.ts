@@ -8,12 +8,8 @@ import { ReplicationError } from "../../error.ts";
 import { invalid } from "../../basics/option-checks.ts";
 import { tryToLoad } from "../groups.ts";
 import type { Role } from "../role.ts";
-import { lastingPeers, linksSettled } from "./lasting-peers.ts";
-import { type Counts, prove } from "./proofs.ts";
-
-/** A peer loads the groups that it is asked about, and a client selects them. So many share one sync. */
-const WAVE_BYTES = 8 * 1024 * 1024;
-const WAVE_GROUPS = 128;
+import { lastingPeers } from "./lasting-peers.ts";
+import { type Counts, waves, withoutProof } from "./proofs.ts";
 
 /** What this node has of a file. */
 interface Copy {
@@ -123,14 +119,8 @@ async function proveCopies(
   counts: Counts,
   signal: AbortSignal | undefined,
 ): Promise<Copy[]> {
-  const unproved = new Set(copies.flatMap(({ states }) => [...states.keys()].filter((it) => needsProof(role, it))));
-  if (unproved.size > 0) await linksSettled(role, false, signal);
-  for (const wave of waves([...unproved], (group) => [group])) {
-    const proved = await prove(role, wave, counts, signal);
-    for (const group of proved) unproved.delete(group);
-    // Several waves are those of one file.
-    if (proved.size < wave.length) break;
-  }
+  const groups = copies.flatMap(({ states }) => [...states.keys()].filter((group) => needsProof(role, group)));
+  const unproved = await withoutProof(role, groups, counts, signal);
   return copies.filter(({ states }) => ![...states.keys()].some((group) => unproved.has(group)));
 }
 
@@ -150,21 +140,4 @@ async function erase(role: Role, { id }: Copy): Promise<void> {
     return removal;
   });
   await Promise.all(removals);
-}
-
-/** Divides items by the size of their groups. An item that exceeds a wave is alone in it. */
-function* waves<Item>(items: readonly Item[], groupsOf: (item: Item) => readonly Group[]): Generator<Item[]> {
-  let [wave, bytes, count] = [[] as Item[], 0, 0];
-  for (const item of items) {
-    const groups = groupsOf(item);
-    const more = groups.reduce((sum, group) => sum + group.bytes, 0);
-    if (wave.length > 0 && (bytes + more > WAVE_BYTES || count + groups.length > WAVE_GROUPS)) {
-      yield wave;
-      [wave, bytes, count] = [[], 0, 0];
-    }
-    wave.push(item);
-    bytes += more;
-    count += groups.length;
-  }
-  if (wave.length > 0) yield wave;
 }

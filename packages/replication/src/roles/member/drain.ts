@@ -1,4 +1,4 @@
-// Waits until the peers have confirmed everything that this member holds.
+// Waits until the peers have confirmed everything that this member holds, and have it on stable storage if this member does.
 import { formatGroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import type { GroupView } from "../../core/directory/group.ts";
@@ -42,7 +42,7 @@ export interface DrainProgress {
 export interface DrainResult {
   /** How many peers have confirmed all groups of their domains. */
   readonly peers: number;
-  /** The domains with groups that no other member replicates. */
+  /** The domains with groups that no other member replicates, or that the others keep only in memory. */
   readonly unreplicated: readonly string[];
 }
 
@@ -117,6 +117,7 @@ class DrainRound {
   async run(): Promise<DrainResult> {
     const [driver, { signal }] = [this.#driver, this.#options];
     const stopListening = this.#members.onVector((peer, vector) => this.#handovers.get(peer)?.onVector(peer, vector));
+    const stopHearing = driver.core.onAck((peer, ack) => this.#handovers.get(peer)?.onAck(ack));
     let keys: ReadonlySet<string> | undefined;
     const transfers = new TransferWatch((key) => (keys ??= new Set([...this.#keys.values()].flat())).has(key));
     try {
@@ -129,16 +130,12 @@ class DrainRound {
         if (transfers.hasAdvanced(awaited)) this.#options.onTransfer?.();
         const progress = this.#progress();
         this.#options.onProgress(progress);
-        if (progress.obstacle === undefined)
-          return {
-            peers:
-              this.#handovers.size || new Set([...this.#keys.keys()].flatMap((domain) => this.#departed(domain))).size,
-            unreplicated: this.#uncovered(),
-          };
+        if (progress.obstacle === undefined) return { peers: this.#holders(), unreplicated: this.#uncovered() };
         await pause(driver, LOOK_MS, signal);
       }
     } finally {
       stopListening();
+      stopHearing();
     }
   }
 
@@ -153,7 +150,7 @@ class DrainRound {
       if (peer.isLasting && !peer.canStore) this.#lost.add(peer.id);
       if (this.#handovers.has(peer) || !peer.isLasting || !peer.canStore) continue;
       const keys = [...this.#keys].flatMap(([domain, ofDomain]) => (peer.isInterestedIn(domain) ? ofDomain : []));
-      this.#handovers.set(peer, this.#members.handover(keys));
+      this.#handovers.set(peer, this.#members.handover(keys, peer));
       this.#lost.delete(peer.id);
     }
   }
@@ -162,12 +159,16 @@ class DrainRound {
     return this.#options.countsDeparted === true ? this.#members.membership.departed.holdersOf(domain) : [];
   }
 
+  #holders(): number {
+    const linked = [...this.#handovers.values()].filter(({ volatile }) => volatile.size === 0);
+    return linked.length || new Set([...this.#keys.keys()].flatMap((domain) => this.#departed(domain))).size;
+  }
+
   /** The domains that no peer confirms. */
   #uncovered(): string[] {
-    const peers = [...this.#handovers.keys()];
-    return [...this.#keys.keys()].filter(
-      (domain) => !peers.some((peer) => peer.isInterestedIn(domain)) && this.#departed(domain).length === 0,
-    );
+    const isKept = (domain: string): boolean =>
+      [...this.#handovers].some(([peer, { volatile }]) => peer.isInterestedIn(domain) && !volatile.has(domain));
+    return [...this.#keys.keys()].filter((domain) => !isKept(domain) && this.#departed(domain).length === 0);
   }
 
   #progress(): DrainProgress {
@@ -178,6 +179,9 @@ class DrainRound {
       const example = oldest === undefined ? "" : `, such as ${formatGroupId(oldest.id)}`;
       return { done: total - left, total, obstacle: `${id} has not confirmed ${left} of ${total} groups${example}` };
     }
+    for (const [{ id }, { unsynced }] of this.#handovers)
+      if (unsynced !== undefined)
+        return { done: total, total, obstacle: `${id} has not synced the domain ${JSON.stringify(unsynced)}` };
     const obstacle = this.#absentPeer();
     return { done: obstacle === undefined ? total : 0, total, obstacle };
   }
@@ -190,6 +194,6 @@ class DrainRound {
     const [member] = [...this.#options.missing(), ...this.#lost];
     if (member === undefined) return undefined;
     if (this.#driver.core.peers.get(member)?.canStore === false) return `the storage of ${member} refuses writes`;
-    return `no connected peer replicates the domain ${JSON.stringify(domain)}, and the member ${member} is missing`;
+    return `no connected peer stores the domain ${JSON.stringify(domain)}, and the member ${member} is missing`;
   }
 }

@@ -161,6 +161,8 @@ function assemble<Made extends BaseNode>(
     onNotice: noticeListener(given),
     now: () => Math.max(now() + status().clockOffsetMs, status().heardAt ?? 0),
     snapshotIntervalMs: false,
+    // A tab's commit ends with the holder's, which has the durability of the options.
+    durability: "log",
   });
   const storage = tabStorage({ ...parts, driver: () => driver });
   const own = { id, incarnation: bytesToHex(randomBytes(8)), options, storage, pins: [] };

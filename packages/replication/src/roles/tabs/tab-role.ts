@@ -7,6 +7,7 @@ import type { Group } from "../../core/directory/group.ts";
 import { LocalRole } from "../../node/local-role.ts";
 import type { Lag, PeerStatus } from "../../node/node-reports.ts";
 import type { NodeHooks, OpenOptions, TabCalls, SaveFacts } from "../../node/role.ts";
+import { UnsyncedPeers } from "../../node/unsynced-peers.ts";
 import type { SignalOptions } from "../../basics/option-checks.ts";
 import type { GroupHost } from "../../node/replica/group-host.ts";
 import type { Replica } from "../../node/replica/replica.ts";
@@ -95,6 +96,12 @@ export class TabRole extends LocalRole implements TabCalls {
 
   override forget(id: GroupId): Promise<void> {
     return this.call("forget", id);
+  }
+
+  /** A leader of 0.6.0 lacks the call, and lists no peers. The list is read again, because only the leader changes it. */
+  override async proveWrites(signal: AbortSignal): Promise<string[]> {
+    if (await new UnsyncedPeers(this.driver).isEmpty()) return [];
+    return await this.driver.link.call("proveWrites", [], signal);
   }
 
   override async snapshot(id: GroupId | undefined, signal: AbortSignal | undefined): Promise<void> {

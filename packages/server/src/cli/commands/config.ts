@@ -21,7 +21,7 @@ export function configCommand(program: Command, { streams }: CliContext): void {
     .summary("show the settings that a start would use")
     .description("Shows the settings that `coppice start` would use with the same options, and the source of each.")
     .option("--json", "print JSON")
-    .addHelpText("after", "\nExample:\n  $ COPPICE_DATA=./a coppice config --durability sync");
+    .addHelpText("after", "\nExample:\n  $ COPPICE_DATA=./a coppice config --durability log");
   withSettings(command).action(async (flags: ConfigFlags) => {
     const resolved = await resolve(flags);
     const settings = settingsOf(resolved);

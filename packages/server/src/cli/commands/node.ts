@@ -252,7 +252,7 @@ function drainCommand(program: Command, { streams }: CliContext): void {
     streams.out(options.json === true ? jsonLine(drained) : `drained: ${counted(drained.peers, "peer")} up to date\n`);
     if (options.json === true || drained.unreplicated === undefined) return;
     const what = drained.peers === 0 ? "its groups" : printable(`the domains ${JSON.stringify(drained.unreplicated)}`);
-    streams.err(`warning: only this node has ${what}; keep its data\n`);
+    streams.err(`warning: only this node stores ${what}; keep its data\n`);
   });
 }
 

@@ -30,7 +30,7 @@ const drainedSchema = {
     unreplicated: {
       type: "array",
       items: { type: "string" },
-      description: "The domains that no peer replicates, if any",
+      description: "The domains that no peer replicates, or keeps only in memory, if any",
     },
   }),
   required: ["peers"],

@@ -122,7 +122,7 @@ export class IndexedDbConnection {
         return transaction.abort();
       }
       // Otherwise the browser commits only after the page has seen the results, which a closing page never does.
-      if (mode === "readwrite") transaction.commit();
+      if (mode !== "readonly") transaction.commit();
     });
   }
 

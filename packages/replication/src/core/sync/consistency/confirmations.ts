@@ -1,5 +1,6 @@
 // Tells peers and clients what is stored here. A client is no replica, so only members load this.
 import { VersionVector } from "@coppice/crdt";
+import type { GroupId } from "@coppice/storage";
 import type { Group } from "../../directory/group.ts";
 import type { Run } from "../../events/run.ts";
 import type { Membership } from "../../membership/membership.ts";
@@ -7,12 +8,18 @@ import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
 import { encodeMessage } from "../../wire/message-codec.ts";
 import type { Ack, PointMessage } from "../../wire/messages.ts";
+import { ALL_ACTORS } from "./catch-up.ts";
 import { NO_POINT } from "./member-reads.ts";
 
 /** What confirmations need of their core. */
 export interface Storing {
-  readonly pipeline: { whenCommitted(ticket: number, resolve: () => void, reject: (reason: unknown) => void): void };
+  readonly pipeline: {
+    whenCommitted(ticket: number, resolve: () => void, reject: (reason: unknown) => void): void;
+    ticketToSync(id: GroupId): number;
+  };
+  readonly active: ReadonlySet<Group>;
   durabilityOf(group: Group): string;
+  requestSnapshot(group: Group): void;
   ticketOf(group: Group, sync: boolean): number;
 }
 
@@ -49,10 +56,13 @@ export class Confirmations {
       };
     });
     if (!wantsDurable) return;
-    this.#whenSynced(group, (isDurable) => {
+    const synced = (isDurable: boolean): void => {
       durable = isDurable;
       sendIfReady();
-    });
+    };
+    // A member that names no event asks about the group's whole domain; see `Handover`.
+    if (actor === ALL_ACTORS && this.#core.peers.members.has(peer.id)) this.#whenDomainSynced(group, synced);
+    else this.#whenSynced(group, synced);
   }
 
   /** A peer asks again for an acknowledgement, without sending the write again. */
@@ -91,9 +101,27 @@ export class Confirmations {
   /** Calls back once everything the group holds now is synced; false when its storage cannot promise that. */
   #whenSynced(group: Group, then: (isDurable: boolean) => void): void {
     const storing = this.#storing;
-    if (storing.durabilityOf(group) === "snapshot") return then(false);
-    storing.pipeline.whenCommitted(
-      storing.ticketOf(group, true),
+    if (storing.durabilityOf(group) === "snapshot" || !this.#core.canSync(group.id)) return then(false);
+    this.#afterCommit(storing.ticketOf(group, true), then);
+  }
+
+  /** The same for all groups of a group's domain, also those without a journal. */
+  #whenDomainSynced({ id, domain }: Group, then: (isDurable: boolean) => void): void {
+    const storing = this.#storing;
+    const { storage } = this.#core;
+    if (!this.#core.canSync(id)) return then(false);
+    for (const group of storing.active)
+      if (group.domain === domain && storing.durabilityOf(group) === "snapshot") storing.requestSnapshot(group);
+    // The snapshots may take several commits.
+    storage.whenSettled(() => {
+      if (storage.failure === undefined) this.#afterCommit(storing.pipeline.ticketToSync(id), then);
+    });
+  }
+
+  /** After a failure the peer gets no answer, and asks again. */
+  #afterCommit(ticket: number, then: (isDurable: boolean) => void): void {
+    this.#storing.pipeline.whenCommitted(
+      ticket,
       () => then(true),
       () => {},
     );

@@ -3,9 +3,10 @@ import { backoffMs } from "@coppice/storage/basics";
 import type { Group } from "../../directory/group.ts";
 import type { CoreEnvironment } from "../../peers/core-environment.ts";
 import type { Peer } from "../../peers/peer.ts";
-import type { Vector } from "../../wire/messages.ts";
+import type { Ack, Vector } from "../../wire/messages.ts";
 import type { AntiEntropy } from "../anti-entropy.ts";
 import type { Point } from "./catch-up.ts";
+import { DomainSyncs } from "./domain-syncs.ts";
 
 /** Most groups about which a peer is asked at a time. */
 const OPEN_MAX = 1024;
@@ -13,6 +14,7 @@ const OPEN_MAX = 1024;
 const PAUSE_MS = [50, 2000] as const;
 /** Questions count as lost if the peer has answered none for so long. */
 const SILENCE_MS = 2000;
+const NONE: ReadonlySet<string> = new Set();
 
 interface Question {
   readonly group: Group;
@@ -26,17 +28,22 @@ interface Question {
 /**
  * The question is an ordinary request, which a peer answers with the version vector that it has committed. A peer that
  * lacks something also sees that from the question, and fetches it. Neither side loads a group that is equal.
+ *
+ * A commit may be only in the peer's page cache. So a peer that does not sync all its commits is then asked to sync; see `DomainSyncs`.
  */
 export class Handover {
   readonly #core: CoreEnvironment;
   readonly #antiEntropy: AntiEntropy;
   readonly #keys: readonly string[];
   readonly #open = new Map<string, Question>();
+  /** Undefined if the peer's version vectors are enough. */
+  readonly #syncs: DomainSyncs | undefined;
   /** How many of the keys were taken up. */
   #taken = 0;
   #heardAt: number;
 
-  constructor(core: CoreEnvironment, antiEntropy: AntiEntropy, keys: readonly string[]) {
+  constructor(core: CoreEnvironment, antiEntropy: AntiEntropy, keys: readonly string[], peer: Peer) {
+    this.#syncs = peer.syncsAll === true ? undefined : new DomainSyncs(core);
     this.#core = core;
     this.#antiEntropy = antiEntropy;
     this.#keys = keys;
@@ -46,6 +53,16 @@ export class Handover {
   /** How many groups the peer has not confirmed. */
   get left(): number {
     return this.#keys.length - this.#taken + this.#open.size;
+  }
+
+  /** A domain that the peer has confirmed, and has yet to sync. */
+  get unsynced(): string | undefined {
+    return this.#syncs?.awaited;
+  }
+
+  /** See `DomainSyncs.volatile`. */
+  get volatile(): ReadonlySet<string> {
+    return this.#syncs?.volatile ?? NONE;
   }
 
   /** The group that has waited longest. */
@@ -65,6 +82,11 @@ export class Handover {
       if (question.repeatAt === undefined ? isSilent : question.repeatAt <= now) this.#ask(peer, question);
     }
     this.#takeNext(peer);
+    if (this.left === 0) this.#syncs?.advance(peer);
+  }
+
+  onAck(ack: Ack): void {
+    this.#syncs?.onAck(ack);
   }
 
   onVector(peer: Peer, { group: { key, epoch }, vector }: Vector): void {
@@ -89,6 +111,7 @@ export class Handover {
       const point = { epoch: group.epoch, vector: group.vector.clone() };
       const question: Question = { group, point, repeats: 0, repeatAt: undefined };
       this.#open.set(group.key, question);
+      this.#syncs?.add(group);
       this.#ask(peer, question);
     }
   }
