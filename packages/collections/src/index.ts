@@ -24,6 +24,7 @@ export {
 export { type Partition, partitionOf } from "./table/partitions.ts";
 export { type Query, type Reducer, count, sum } from "./table/query.ts";
 export { type EntryRange, type OpenMapOptions, type PersistentMap, openMap } from "./shared/persistent-map.ts";
+export type { StoreOptions } from "./shared/shared-rows.ts";
 export { type ExportOptions, exportRows } from "./files/export-rows.ts";
 export type { CellReaders } from "./files/cell-readers.ts";
 export type { DateOptions } from "./files/file-style.ts";

@@ -3,7 +3,7 @@ import "@coppice/storage/dispose-symbols";
 import { type StructFields, type StructValue, isEqualValue } from "@coppice/crdt";
 import type { BaseNode } from "@coppice/replication";
 import { type RowWrite, checkPut, initialOf, planPut, planUpdate } from "../table/checked-row.ts";
-import { checkNoOptions } from "@coppice/storage/basics";
+import { checkNames, checkNoOptions } from "@coppice/storage/basics";
 import type { StorageTarget } from "@coppice/storage/registry";
 import { copyOf } from "../copy-of.ts";
 import type { IndexValue, TableDefinition } from "../table/definition.ts";
@@ -13,7 +13,7 @@ import { keyOf } from "../order/row-key.ts";
 import { modelName } from "./map-table.ts";
 import { ModelRows } from "./model-rows.ts";
 import { differingFields, readOrStored } from "../table/read-row.ts";
-import { SharedRows } from "./shared-rows.ts";
+import { SharedRows, type StoreOptions } from "./shared-rows.ts";
 import type { RowUpdate } from "../table/table.ts";
 import type { AnyRow } from "../table/table-index.ts";
 import { ObjectMemory } from "./object-memory.ts";
@@ -21,7 +21,7 @@ import { ObjectMemory } from "./object-memory.ts";
 /** The methods of a model's objects. */
 export interface ModelObject {
   /**
-   * Stores the object, and resolves once it is in the journal. For an object that was loaded or saved before, only the
+   * Stores the object, and resolves once it is stored. For an object that was loaded or saved before, only the
    * changed fields are written, so concurrent changes to other fields survive. A deleted object is stored again whole.
    */
   save(): Promise<void>;
@@ -53,7 +53,7 @@ export interface Model<Input, Row, Key, Fields extends StructFields, IndexName e
    * Opens the model's storage: a URI, a directory, or a node that replicates it. The default is `./data/` plus the
    * table's name. Rejects as `openMap` does.
    */
-  open(target?: string | StorageTarget | BaseNode): Promise<ModelStore>;
+  open(target?: string | StorageTarget | BaseNode, options?: StoreOptions): Promise<ModelStore>;
   /** Resolves to the object with a key, or to undefined. */
   load<Instance>(this: Constructor<Instance>, key: Key): Promise<Instance | undefined>;
   /** Resolves to whether an object with this key is stored. */
@@ -106,11 +106,12 @@ class ModelStorage {
     modelName(definition);
   }
 
-  async open(target: string | StorageTarget | BaseNode): Promise<ModelStore> {
+  async open(target: string | StorageTarget | BaseNode, options: StoreOptions): Promise<ModelStore> {
+    checkNames("open", options, ["durability"]);
     if (this.#rows !== undefined) {
       throw new TypeError(`the model ${this.#definition.name} is open: close the result of its open() first`);
     }
-    const shared = new SharedRows(target);
+    const shared = new SharedRows(target, options);
     const rows = new ModelRows(this.#definition, shared);
     this.#rows = rows;
     const close = async (): Promise<void> => {
@@ -231,8 +232,11 @@ export function model<Input, Row, Key, Fields extends StructFields, IndexName ex
       return await storage.rows.delete(keyOf(table, this as AnyRow));
     }
 
-    static open(target: string | StorageTarget | BaseNode = `level:./data/${table.name}`): Promise<ModelStore> {
-      return storage.open(target);
+    static open(
+      target: string | StorageTarget | BaseNode = `level:./data/${table.name}`,
+      options: StoreOptions = {},
+    ): Promise<ModelStore> {
+      return storage.open(target, options);
     }
 
     static async load(key: unknown): Promise<object | undefined> {

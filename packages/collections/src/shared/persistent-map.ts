@@ -11,10 +11,10 @@ import { CallOrder } from "./call-order.ts";
 import type { MapEntry } from "./map-table.ts";
 import { mapName } from "./map-table.ts";
 import { scanRows } from "./scan.ts";
-import { SharedRows } from "./shared-rows.ts";
+import { SharedRows, type StoreOptions } from "./shared-rows.ts";
 
 /** Options of {@link openMap}. */
-export interface OpenMapOptions {
+export interface OpenMapOptions extends StoreOptions {
   /** Distinguishes several maps in one storage or node. It is the domain of the map's groups. Default `map`. */
   readonly name?: string;
   /**
@@ -83,7 +83,7 @@ export class PersistentMap implements AsyncDisposable, AsyncIterable<[key: strin
     return (await this.#entry(key)) !== undefined;
   }
 
-  /** Resolves once the value is in the journal. Rejects with `TypeError` for a value that cannot be stored. */
+  /** Resolves once the value is stored. Rejects with `TypeError` for a value that cannot be stored. */
   async set(key: string, value: Value): Promise<void> {
     checkNoOptions("set", arguments[2]);
     const entry = { key: checkKey(key), value: copyOf(this.#check(value)) };
@@ -217,10 +217,10 @@ export async function openMap(
   target: string | StorageTarget | BaseNode,
   options: OpenMapOptions = {},
 ): Promise<PersistentMap> {
-  checkNames("openMap", options, ["name", "autoEncode"]);
+  checkNames("openMap", options, ["name", "autoEncode", "durability"]);
   const { name = "map", autoEncode = true } = options;
   if (typeof name !== "string" || name === "") throw new TypeError("the name of a map must be a non-empty string");
-  const rows = new SharedRows(target);
+  const rows = new SharedRows(target, options);
   await rows.open();
   return new PersistentMap(rows, name, autoEncode);
 }

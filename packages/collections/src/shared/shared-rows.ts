@@ -1,6 +1,6 @@
 import { join, locationOf, share, type Sharing, storageAt } from "#sharing";
 import type { Value } from "@coppice/crdt";
-import { type BaseNode, createNode } from "@coppice/replication";
+import { type BaseNode, ReplicationError, createNode } from "@coppice/replication";
 import { StorageError } from "@coppice/storage";
 import type { StorageTarget } from "@coppice/storage/registry";
 import { backoffMs } from "@coppice/storage/basics";
@@ -14,6 +14,17 @@ const RETRY_MS = 30;
 
 /** Operations that may be carried out twice: who sends them again gets the same in the end. */
 const REPEATABLE: ReadonlySet<RowOperation> = new Set(["get", "put", "save", "delete", "scan", "size", "sync"]);
+
+const WRITING: ReadonlySet<RowOperation> = new Set(["put", "save", "swap", "delete"]);
+
+/** Options for the storage of a map or a model. */
+export interface StoreOptions {
+  /**
+   * With `log`, a write does not wait for the disk, and a power cut can undo it until `sync()`. It applies only while this handle has the
+   * storage open itself, and not through another handle or process. Not for a node, which has its own. Default `sync`.
+   */
+  readonly durability?: "sync" | "log";
+}
 
 /** Where the rows are: in this process, which may serve others, or in one that does. */
 interface Place {
@@ -35,13 +46,19 @@ export function closedError(): CollectionError {
 export class SharedRows {
   readonly #target: string | StorageTarget;
   readonly #node: BaseNode | undefined;
+  readonly #durability: "sync" | "log";
   #place: Promise<Place> | undefined;
   #closing: Promise<void> | undefined;
   #batch: Batch = { unanswered: 0 };
   #answered: Promise<void> = Promise.resolve();
 
   /** @param target a storage by its URI, directory or options, or a node that runs already */
-  constructor(target: string | StorageTarget | BaseNode) {
+  constructor(target: string | StorageTarget | BaseNode, { durability }: StoreOptions = {}) {
+    if (durability !== undefined && durability !== "sync" && durability !== "log")
+      throw invalid(`durability must be "sync" or "log", not ${JSON.stringify(durability)}`);
+    if (durability !== undefined && isNode(target))
+      throw invalid("a node has its own durability: set the option there");
+    this.#durability = durability ?? "sync";
     this.#target = isNode(target) ? "" : target;
     this.#node = isNode(target) ? target : undefined;
   }
@@ -81,10 +98,10 @@ export class SharedRows {
 
   /** Opens the storage in this process, for the others, too. */
   async #own(location: string): Promise<Place> {
-    const node = await createNode({ storage: await storageAt(this.#target) });
+    const node = await createNode({ storage: await storageAt(this.#target), durability: this.#durability });
     const service = new LocalService(node, true);
     try {
-      return { service, sharing: await share(location, service) };
+      return { service, sharing: await share(location, this.#durability === "sync" ? service : syncing(service)) };
     } catch (error) {
       await node.close();
       throw error;
@@ -145,6 +162,22 @@ export class SharedRows {
       sharing?.end();
     }
   }
+}
+
+/** Syncs after each write. The other processes have not chosen the owner's durability. */
+function syncing(service: RowService): RowService {
+  return {
+    async call(table, operation, args) {
+      const result = await service.call(table, operation, args);
+      if (WRITING.has(operation) || (operation === "sync" && args[0] === true)) await service.call(table, "sync", []);
+      return result;
+    },
+    close: () => service.close(),
+  };
+}
+
+function invalid(message: string): ReplicationError {
+  return new ReplicationError("INVALID_OPTIONS", message);
 }
 
 function isNode(target: string | StorageTarget | BaseNode): target is BaseNode {
