@@ -20,13 +20,14 @@ export class Subprocess<Offered extends Calls<Offered>> {
   #isRunning = true;
   #isExpectedToEnd = false;
 
-  constructor(name: string, program: URL, options: unknown, report: Report) {
+  constructor(name: string, program: URL, options: unknown, report: Report, variables?: NodeJS.ProcessEnv) {
     this.#name = name;
     this.#report = report;
     // Detached, because a Ctrl-C in the terminal must reach only the parent, which still has to judge.
     this.#child = adopt(
       fork(program, [JSON.stringify(options)], {
         execArgv: [],
+        env: { ...process.env, ...variables },
         detached: true,
         stdio: ["ignore", "ignore", "pipe", "ipc"],
       }),

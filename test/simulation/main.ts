@@ -18,6 +18,7 @@ const USAGE = `node test/dist/simulation/main.js [options]
   --keep I,J    only the faults of these numbers
   --trace       one seed, with every step
   --hashes      a line for each seed with the hash of its trace: two builds that behave alike print the same
+  --defaults    every member has the default durability, so that no power cut may lose an acknowledged write
   --lists       lists, and writers who undo, instead of the other types
   --access      small worlds of members and clients with rights; takes --seeds, --from and --trace
   --checks      with --access: the members have checks that refuse writes at random
@@ -56,6 +57,7 @@ async function main(): Promise<void> {
       trace: { type: "boolean", default: false },
       hashes: { type: "boolean", default: false },
       exhaustive: { type: "string" },
+      defaults: { type: "boolean", default: false },
       lists: { type: "boolean", default: false },
       access: { type: "boolean", default: false },
       checks: { type: "boolean", default: false },
@@ -92,10 +94,11 @@ async function main(): Promise<void> {
   const options: PlanOptions = {
     kinds,
     hasLists: values.lists,
+    hasDefaults: values.defaults,
     ...(values.nodes !== undefined && { nodes: Number(values.nodes) }),
   };
   if (values.trace || values.keep !== undefined) return await replay(from, options, values.keep);
-  const suffix = `${values.lists ? " --lists" : ""}${values.nodes === undefined ? "" : ` --nodes ${values.nodes}`}${values.profile === "all" ? "" : ` --profile ${values.profile}`}`;
+  const suffix = `${values.defaults ? " --defaults" : ""}${values.lists ? " --lists" : ""}${values.nodes === undefined ? "" : ` --nodes ${values.nodes}`}${values.profile === "all" ? "" : ` --profile ${values.profile}`}`;
   if (values.hashes) return await hashes(from, Number(values.seeds), Number(values.jobs), options);
   const totals = await campaign(from, Number(values.seeds), Number(values.jobs), options, suffix);
   if (totals.violations.length > 0) process.exitCode = 1;

@@ -108,6 +108,8 @@ export interface PlanOptions {
   readonly fixed?:
     | Partial<Pick<Plan, "tailBytesMax" | "idleGraceMs" | "watches" | "topology" | "sessions">>
     | undefined;
+  /** Whether all machines have the default durability, and publish after their commits. */
+  readonly hasDefaults?: boolean | undefined;
   /** Whether machines lack the code of types. */
   readonly hasOpaque?: boolean | undefined;
   /** Whether a machine lacks the type of a group with a long journal. Drawn by default. */
@@ -234,6 +236,7 @@ function drawBasicPlan(seed: number, options: PlanOptions): Plan {
     skewMs: random.chance(0.3) ? random.between(-60_000, 60_000) : 0,
     clockRate: clocks.chance(0.2) ? clocks.between(0.8, 1.25) : 1,
     snapshotIntervalMs: random.chance(0.5) ? random.between(500, 4000) : undefined,
+    ...(options.hasDefaults === true && DEFAULTS),
   });
   const isTight = random.chance(0.4);
   const chaosMs = random.between(1000, 5000) * (isSmall ? SMALL_PART : 1);
@@ -259,6 +262,8 @@ function drawBasicPlan(seed: number, options: PlanOptions): Plan {
     ...options.fixed,
   };
 }
+
+const DEFAULTS: Partial<MachinePlan> = { durability: "sync", publishesAtOnce: false };
 
 /** Without a journal it would not know what it may let go. */
 function selecting(machine: MachinePlan): MachinePlan {

@@ -73,6 +73,13 @@ describe("the simulation", () => {
     }
   });
 
+  test("with the default durability, no kill or power cut loses an acknowledged write", async () => {
+    for (let seed = FROM; seed < FROM + 3 * SEEDS; seed++) {
+      const { violation } = await new World(drawPlan(seed, { hasDefaults: true, kinds: PROFILES["process"] })).run();
+      expect(violation, `seed ${seed}`).toBeUndefined();
+    }
+  });
+
   test("no seed with lists and undo violates an oracle", { tags: "deep" }, async () => {
     for (let seed = FROM; seed < FROM + 3 * SEEDS; seed++) {
       const { violation } = await new World(drawPlan(seed, { hasLists: true })).run();

@@ -120,7 +120,9 @@ export class Workload {
       () => {
         if (process.isDead || machine.isRotten) return;
         const { written, synced } = machine.guarantees;
-        this.#expect(isSync ? synced : written, event, `${process.name} acknowledged ${isSync ? "sync" : "log"}`);
+        // With the default durability, every acknowledgement outlasts a power cut.
+        const isStable = isSync || process.setup.durability === "sync";
+        this.#expect(isStable ? synced : written, event, `${process.name} acknowledged ${isStable ? "sync" : "log"}`);
       },
       () => {},
     );
@@ -155,9 +157,9 @@ export class Workload {
     this.#world.timeline.schedule(ACK_TIMEOUT_MS, () => process.input(() => handle.cancel()));
   }
 
-  /** Whether a machine has, or once had, an event: in its journal if it keeps one; with `durable`, on its stable storage. */
+  /** Whether a machine has, or once had, an event: in its journal if it keeps one; with `durable` or `sync`, on its stable storage. */
   #has(machine: Machine, event: HistoryEvent, durable: boolean): boolean {
-    if (durable) return isHeld(machine.synced, event);
+    if (durable || machine.plan.durability === "sync") return isHeld(machine.synced, event);
     if (machine.plan.durability !== "snapshot") return isHeld(machine.stored, event);
     const group = machine.process?.core?.groups.get(event.group);
     if (group !== undefined) hold(machine.applied, event.group, group.epoch, group.vector);

@@ -8,6 +8,7 @@ import { GROUPS, type Views } from "./groups.ts";
 import { History, type Write } from "./history.ts";
 import { Member } from "./member.ts";
 import { type Duty, judgeGroup, ownWrites } from "./oracle.ts";
+import type { PowerCuts } from "./power-cuts.ts";
 import type { Order } from "./program.ts";
 import type { SmallDisk } from "./small-disk.ts";
 import { unusedPort } from "../../support/ports.ts";
@@ -24,6 +25,7 @@ export interface ClusterEnvironment {
   readonly folder: string;
   /** Holds the directory of the unreliable member. */
   readonly disk: SmallDisk | undefined;
+  readonly power: PowerCuts | undefined;
   readonly report: Report;
   readonly plant: string | undefined;
   readonly tailBytesMax: number | undefined;
@@ -115,7 +117,6 @@ export class Cluster {
     const options = {
       data: this.path(member.storage),
       announce: `/ip4/127.0.0.1/tcp/${this.#deadEnd?.port}`,
-      durability: index % 3 === 1 ? ("sync" as const) : ("log" as const),
       snapshotIntervalMs:
         member === this.twin
           ? TWIN_SNAPSHOT_INTERVAL_MS
@@ -124,7 +125,13 @@ export class Cluster {
       clockAheadMs: member === this.unreliable ? this.#clockAheadMs : 0,
       plant: this.#environment.plant,
     };
-    member.start(options, this.report);
+    member.start(options, this.report, this.#environment.power?.variables(options.data));
+  }
+
+  /** Kills a running member, and discards what it has not synced. */
+  async cutPower(member: Member): Promise<void> {
+    await member.kill();
+    this.#environment.power?.cut(this.path(member.storage));
   }
 
   path(name: string): string {

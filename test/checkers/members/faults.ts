@@ -16,6 +16,8 @@ export const FAULTS = [
   "kill",
   "kill-all",
   "kill-at-start",
+  "power-cut",
+  "power-cut-all",
   "close",
   "pause",
   "cut",
@@ -63,7 +65,14 @@ export async function inject(fault: Fault, context: FaultContext): Promise<void>
         await cluster.restart(member);
       });
     case "kill-all":
-      return await killAll(cluster);
+    case "power-cut-all":
+      return await killAll(cluster, fault);
+    case "power-cut":
+      return await member.turns.take(async () => {
+        cluster.report.note(`power cut of ${member.storage}`);
+        await cluster.cutPower(member);
+        await cluster.restart(member);
+      });
     case "kill-at-start":
       return await member.turns.take(() => killAtStart(context, member));
     case "pause":
@@ -118,10 +127,14 @@ export async function inject(fault: Fault, context: FaultContext): Promise<void>
 }
 
 /** Leaves no memory from which a lost write could return. Turns are taken in one order, so two such faults cannot deadlock. */
-async function killAll(cluster: Cluster, [next, ...rest]: readonly Member[] = cluster.members): Promise<void> {
-  if (next !== undefined) return await next.turns.take(() => killAll(cluster, rest));
-  cluster.report.note("kill all");
-  await Promise.all(cluster.everyone.map((member) => member.kill()));
+async function killAll(
+  cluster: Cluster,
+  how: "kill-all" | "power-cut-all",
+  [next, ...rest]: readonly Member[] = cluster.members,
+): Promise<void> {
+  if (next !== undefined) return await next.turns.take(() => killAll(cluster, how, rest));
+  cluster.report.note(how);
+  await Promise.all(cluster.everyone.map((member) => (how === "kill-all" ? member.kill() : cluster.cutPower(member))));
   await Promise.all(cluster.everyone.map((member) => cluster.restart(member)));
 }
 

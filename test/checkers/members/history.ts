@@ -13,7 +13,7 @@ export interface Write extends Order {
   epoch: number | undefined;
   /** Undefined if its member has not answered. */
   removed: readonly string[] | undefined;
-  /** Whether it was acknowledged at a level that survives a kill. */
+  /** Whether it was acknowledged at a level that survives a kill and a power cut. */
   isAcknowledged: boolean;
   /** Whether its directory was replaced by a copy from before it. */
   isRolledBack: boolean;

@@ -39,9 +39,9 @@ export class Member {
     return this.#isolations > 0;
   }
 
-  start(options: Omit<ProgramOptions, "listen" | "peers">, report: Report): void {
+  start(options: Omit<ProgramOptions, "listen" | "peers">, report: Report, variables?: NodeJS.ProcessEnv): void {
     const all: ProgramOptions = { ...options, listen: `/ip4/127.0.0.1/tcp/${this.port}`, peers: this.peers };
-    this.#process = new Subprocess(this.storage, PROGRAM, all, report);
+    this.#process = new Subprocess(this.storage, PROGRAM, all, report, variables);
   }
 
   async kill(): Promise<void> {

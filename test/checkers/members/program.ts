@@ -15,7 +15,6 @@ export interface ProgramOptions {
   readonly listen: string;
   readonly announce: string;
   readonly peers: readonly string[];
-  readonly durability: "log" | "sync";
   readonly snapshotIntervalMs: number;
   /** Members with a short tail of recent events exchange whole states, which is where collection can go wrong. */
   readonly tailBytesMax: number | undefined;
@@ -29,7 +28,8 @@ export interface Order {
   /** `remove` takes the mark out of the map or the set, and all marks out of the stock. */
   readonly action: "add" | "remove";
   readonly mark: string;
-  readonly ack: AckLevel;
+  /** Undefined for the default. */
+  readonly ack: AckLevel | undefined;
   readonly timeoutMs: number;
 }
 
@@ -131,7 +131,7 @@ function lifeCycleOf(node: Node): Pick<MemberCalls, "leave" | "caughtUp" | "phas
 }
 
 async function start(options: ProgramOptions): Promise<MemberCalls> {
-  const { data, listen, announce, peers, durability, snapshotIntervalMs, tailBytesMax, plant } = options;
+  const { data, listen, announce, peers, snapshotIntervalMs, tailBytesMax, plant } = options;
   let { clockAheadMs } = options;
   const noticed = new Set<string>();
   const store = createGroupStore(levelStorage(data));
@@ -141,7 +141,7 @@ async function start(options: ProgramOptions): Promise<MemberCalls> {
     transport: libp2pTransport({ listen: [listen], announce: [announce], peers, allow: "any", heartbeatMs: 1500 }),
     peerExchange: false,
     idleGraceMs: 300,
-    durability,
+    ...(plant === "no-sync" && { durability: "log" }),
     snapshotIntervalMs,
     ...(tailBytesMax !== undefined && { limits: { tailBytesMax } }),
     now: () => Date.now() + clockAheadMs,
@@ -161,7 +161,8 @@ async function start(options: ProgramOptions): Promise<MemberCalls> {
       await withGroup(node, group, (replica) => {
         // Nothing is awaited from here to the write, so the epoch and the removed marks are exact.
         outcome.epoch = replica.status.epoch;
-        const mutate = (fn: (mutator: unknown) => void): PromiseLike<unknown> => replica.mutate(fn, { ack, timeoutMs });
+        const mutate = (fn: (mutator: unknown) => void): PromiseLike<unknown> =>
+          replica.mutate(fn, { ...(ack && { ack }), timeoutMs });
         if (kind === "rows")
           return Promise.all([table.put({ id: mark }), table.change(mark, ({ hits }) => hits.increment())]);
         if (kind === "churn") {

@@ -10,6 +10,7 @@ import { Backups } from "./backups.ts";
 import { Cluster, SHAPES } from "./cluster.ts";
 import { FAULTS, type Fault, inject, switchDirectory } from "./faults.ts";
 import { AT_THE_END } from "./oracle.ts";
+import { PowerCuts } from "./power-cuts.ts";
 import { SmallDisk } from "./small-disk.ts";
 import { Workload } from "./workload.ts";
 
@@ -20,8 +21,8 @@ interface Options {
   readonly patience: number;
 }
 
-/** Members acknowledge additions to the set without making them, or count twice; or a restore is left out. */
-const PLANTS = ["drop", "double", "skip-restore"] as const;
+/** Members acknowledge additions to the set without making them, count twice, or sync nothing; or a restore is left out. */
+const PLANTS = ["drop", "double", "no-sync", "skip-restore"] as const;
 type Plant = (typeof PLANTS)[number];
 
 const WRITERS_PER_MEMBER = 2;
@@ -43,9 +44,21 @@ export const members: Checker<Options, Fault, Plant> = {
     if (options.members < 3) throw new UsageError("--members takes at least 3");
     const tailBytesMax = round.seed % 2 === 0 ? 1024 : undefined;
     const disk = round.faults.includes("full-disk") ? SmallDisk.mount(join(folder, "small-disk")) : undefined;
-    const faults = round.faults.filter((fault) => fault !== "full-disk" || disk !== undefined);
-    if (faults.length < round.faults.length) report.count("left out without the right to mount", "full-disk");
-    const cluster = new Cluster({ folder, disk, report, plant, tailBytesMax, patienceMs: options.patience * 1000 });
+    const power = PowerCuts.build(folder);
+    const isPossible = (fault: Fault): boolean =>
+      fault === "full-disk" ? disk !== undefined : !fault.startsWith("power-cut") || power !== undefined;
+    const faults = round.faults.filter(isPossible);
+    for (const fault of round.faults.filter((each) => !isPossible(each)))
+      report.count(fault === "full-disk" ? "left out without the right to mount" : "left out without cc", fault);
+    const cluster = new Cluster({
+      folder,
+      disk,
+      power,
+      report,
+      plant,
+      tailBytesMax,
+      patienceMs: options.patience * 1000,
+    });
     try {
       await cluster.open(options.members, oneOf("shape", options.shape, SHAPES));
       const workload = new Workload(cluster);

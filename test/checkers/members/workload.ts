@@ -1,11 +1,13 @@
-import type { AckLevel } from "coppice";
 import type { Random } from "../../simulation/random.ts";
 import type { Cluster } from "./cluster.ts";
 import { LARGE_GROUPS, SMALL_GROUPS } from "./groups.ts";
 import type { Write } from "./history.ts";
 import type { Member } from "./member.ts";
+import type { Order } from "./program.ts";
 
-const ACKS: readonly AckLevel[] = ["memory", "log", "log", "sync", { replicas: 1 }, { replicas: 1, durable: true }];
+type Ack = Order["ack"];
+
+const ACKS: readonly Ack[] = ["memory", undefined, undefined, "sync", { replicas: 1 }, { replicas: 1, durable: true }];
 const CHOICES = [
   "c/counter",
   "c/map",
@@ -50,13 +52,19 @@ export class Workload {
     }
   }
 
-  add(member: Member, group: string, ack: AckLevel, timeoutMs: number = ACK_TIMEOUT_MS): Promise<Write> {
+  add(member: Member, group: string, ack: Ack, timeoutMs: number = ACK_TIMEOUT_MS): Promise<Write> {
     const mark = group === "c/stock" ? `stock-${++this.#stockMarks}` : `w${++this.#marks}`;
     // The table is written with its default level.
-    return this.#cluster.write(member, { group, action: "add", mark, ack: group === "rows" ? "log" : ack, timeoutMs });
+    return this.#cluster.write(member, {
+      group,
+      action: "add",
+      mark,
+      ack: group === "rows" ? undefined : ack,
+      timeoutMs,
+    });
   }
 
-  clearStock(member: Member, ack: AckLevel): Promise<Write> {
+  clearStock(member: Member, ack: Ack): Promise<Write> {
     return this.#cluster.write(member, {
       group: "c/stock",
       action: "remove",
@@ -66,7 +74,7 @@ export class Workload {
     });
   }
 
-  async #removeRecent(member: Member, ack: AckLevel, random: Random): Promise<void> {
+  async #removeRecent(member: Member, ack: Ack, random: Random): Promise<void> {
     const recent = this.#cluster.history.writes
       .slice(-200)
       .filter(

@@ -46,6 +46,10 @@ class DeviceWorld implements SiteEnvironment {
     this.#count("link", `${site.name} to ${peer}`);
   }
 
+  lost(site: Site, what: string): void {
+    this.#violation ??= { oracle: "durability", message: `${site.name} has lost ${what}` };
+  }
+
   #count(what: string, details: string): void {
     this.#counts.set(what, (this.#counts.get(what) ?? 0) + 1);
     this.#trace?.(`${performance.now().toFixed(0)} ${what}: ${details}`);

@@ -45,10 +45,10 @@ export class MembershipOracles {
     }
   }
 
-  /** What a member acknowledged before it drained or left is on the members that stay. */
+  /** What a member acknowledged before it drained or left is on the stable storage of the members that stay. */
   handedOver(site: Site, acknowledged: Holdings, staying: readonly Site[]): void {
     const held: Holdings = new Map();
-    for (const other of staying) addAll(held, other.everStored);
+    for (const other of staying) addAll(held, other.everSynced);
     const lost = lacking(acknowledged, held);
     if (lost !== undefined) this.violate("handover", `only ${site.name} has ${lost}`);
   }

@@ -9,6 +9,7 @@ import type { Random } from "../random.ts";
 import { SlowBackend } from "../slow-backend.ts";
 
 export const MAP: ReturnType<typeof lwwMap<string>> = lwwMap<string>();
+const LOG_SHARE = 0.3;
 
 export interface SiteEnvironment {
   readonly network: MemoryNetwork;
@@ -18,6 +19,8 @@ export interface SiteEnvironment {
   /** Further options for each start. */
   optionsOf?(site: Site): NodeOptions;
   linked(site: Site, peer: string): void;
+  /** A disk lacks an acknowledged write after a kill or a power cut. */
+  lost(site: Site, what: string): void;
 }
 
 export class Site {
@@ -28,11 +31,16 @@ export class Site {
   readonly banned: Set<string> = new Set();
   disk: SimulatedDisk = new SimulatedDisk();
   node: Node | undefined;
-  /** What it has committed, and the writes that it has acknowledged. A power cut empties both. */
+  /** What it has committed, and the writes that it has acknowledged. With `log`, a power cut empties both. */
   stored: Holdings = new Map();
   acknowledged: Holdings = new Map();
   readonly everStored: Holdings = new Map();
+  /** What has been on its stable storage. */
+  readonly everSynced: Holdings = new Map();
+  /** Whether it has the durability `log`, in place of the default. */
+  readonly hasLog: boolean;
   isFounder = false;
+  /** Those that may have lost something. */
   powerCuts = 0;
   hadFullDisk = false;
   hasLeft = false;
@@ -47,6 +55,7 @@ export class Site {
     this.name = name;
     this.isEphemeral = isEphemeral;
     this.#environment = environment;
+    this.hasLog = environment.random.chance(LOG_SHARE);
   }
 
   get #storedPhase(): string | undefined {
@@ -76,6 +85,7 @@ export class Site {
       types: [gCounter, MAP],
       storage: this.#watched(createGroupStore(new SlowBackend(this.disk.backend(), gate), { compression: "none" })),
       transport: this.#transport(),
+      ...(this.hasLog && { durability: "log" }),
       ephemeral: this.isEphemeral,
       limits: { loadsMax: 1 },
       heartbeatMs: 500,
@@ -84,6 +94,8 @@ export class Site {
       ...this.#environment.optionsOf?.(this),
     });
     this.node = node;
+    // A start syncs the storage.
+    addAll(this.everSynced, this.stored);
     node.onPeer((event, peer) => event === "join" && this.#environment.linked(this, peer));
     for (const peer of this.dials) void this.dial(peer);
     return node;
@@ -99,6 +111,8 @@ export class Site {
       Array.from(reader.groups(), ({ id }) => id),
       reader,
     );
+    const lost = lacking(this.acknowledged, held);
+    if (lost !== undefined) this.#environment.lost(this, lost);
     for (const target of [this.stored, this.everStored]) addAll(target, held);
   }
 
@@ -137,6 +151,13 @@ export class Site {
       await commit(contents, options);
       this.#isDiskUnknown = false;
       for (const target of [this.stored, this.everStored]) addAll(target, held);
+      if (options?.sync === true) addAll(this.everSynced, this.stored);
+    };
+    const sync = store.sync.bind(store);
+    store.sync = async () => {
+      const held = new Map(this.stored);
+      await sync();
+      addAll(this.everSynced, held);
     };
     return store;
   }
@@ -166,9 +187,10 @@ export class Site {
     this.disk.release();
     this.disk.faults.fail = undefined;
     if (!losesPower) return;
-    this.powerCuts++;
     this.#isDiskUnknown = true;
     this.disk = this.disk.afterPowerCut();
+    if (!this.hasLog) return;
+    this.powerCuts++;
     [this.stored, this.acknowledged] = [new Map(), new Map()];
   }
 }

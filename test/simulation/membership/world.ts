@@ -45,6 +45,10 @@ export class MembershipWorld implements SiteEnvironment {
     this.network = createMemoryNetwork({ seed, redialMs: [100, 800], halfOpenMs: 1000, faults });
   }
 
+  lost(site: Site, what: string): void {
+    this.oracles.violate("durability", `${site.name} has lost ${what}`);
+  }
+
   optionsOf(_site: Site): NodeOptions {
     return {};
   }

@@ -15,7 +15,7 @@ const kindOf = (group: string): Kind => group.replace(/^.*\//, "") as Kind;
 export const pathOf = (group: string): string => `/v1/groups/${encodeURIComponent(group)}`;
 
 export function requestOf({ group, action, mark, ack, timeoutMs }: Order): OperationsRequest {
-  const waiting = { ack, timeoutMs };
+  const waiting = { ...(ack && { ack }), timeoutMs };
   if (action === "remove") return { ...waiting, operations: [{ op: "delete", args: [mark] }] };
   if (group === MAP) return { ...waiting, type: "lwwmap", operations: [{ op: "set", args: [mark, mark] }] };
   if (group === SET) return { ...waiting, type: "orset", operations: [{ op: "add", args: [mark] }] };
