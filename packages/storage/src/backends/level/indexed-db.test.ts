@@ -14,6 +14,9 @@ vi.mock("#platform", async () => await import("../../platform/platform-browser.t
 interface Store {
   readonly transaction: { abort(): void };
 }
+interface Database {
+  transaction(name: string): { objectStore(name: string): { count(): { result: number; onsuccess: unknown } } };
+}
 type Request = (this: Store, ...args: unknown[]) => unknown;
 declare const IDBObjectStore: { readonly prototype: { get: Request; getAll: Request } };
 declare const indexedDB: { deleteDatabase(name: string): { onsuccess: unknown } };
@@ -197,4 +200,25 @@ it("stores arrival times", async () => {
 
 it("ignores the sizes of LevelDB", () => {
   expect(() => levelStorage(place, { cacheBytes: 0 })).not.toThrow();
+});
+
+it("makes a synced write strict, and gives a sync something to change", async () => {
+  await using backend = await opened();
+  const transaction = vi.spyOn(IDBDatabase.prototype, "transaction");
+  const durability = () => transaction.mock.lastCall?.[2];
+  const count = (): Promise<number> =>
+    new Promise((resolve) => {
+      const request = (transaction.mock.contexts[0] as Database).transaction(place).objectStore(place).count();
+      request.onsuccess = () => resolve(request.result);
+    });
+  const put = [{ op: "put", key: "a", value: Uint8Array.of(1) }] as const;
+  await backend.write(put, { sync: true });
+  expect(durability()).toEqual({ durability: "strict" });
+  const keys = await count();
+  await backend.write(put);
+  expect(durability()).toBeUndefined();
+  expect(await count()).toBe(keys + 1);
+  await backend.sync();
+  expect(durability()).toEqual({ durability: "strict" });
+  expect(await count()).toBe(keys);
 });
