@@ -1,6 +1,6 @@
 // @module-tag deep
 // A subdocument that another editor has inserted has no group while it is empty.
-import { type BaseNode, createClient, createMemoryNetwork, createNode } from "coppice";
+import { type BaseNode, createClient, createMemoryNetwork, createNode, memoryStorage } from "coppice";
 import { sharedTabs } from "coppice/tabs";
 import { SimulatedDisk } from "coppice/testing";
 import { YjsProvider, yjsDoc } from "coppice/yjs";
@@ -17,6 +17,7 @@ async function setUp(kind: (typeof KINDS)[number]) {
   const [network, disk] = [createMemoryNetwork(), new SimulatedDisk()];
   const server = await createNode({
     types,
+    storage: memoryStorage(),
     transport: network.transport("member"),
     clients: network.transport("server"),
     access: { identify: (id) => ({ id, rules: { [id === "reader" ? "read" : "write"]: [["pages"]] } }) },

@@ -28,7 +28,12 @@ export function caller(url: string) {
 }
 
 export async function serve(options: Partial<GatewayOptions>, nodeOptions: NodeOptions) {
-  const node = await createNode({ types: builtinTypes, storage: memoryStorage(), onNotice: () => {}, ...nodeOptions });
+  const node = await createNode({
+    types: builtinTypes,
+    ...(nodeOptions.fleet === undefined && { storage: memoryStorage() }),
+    onNotice: () => {},
+    ...nodeOptions,
+  });
   const gateway = await startGateway({ node, types: builtinTypes, tokens: new Map([[ADMIN, "admin"]]), ...options });
   const close = (): Promise<void> => gateway.close().then(() => node.close());
   onTestFinished(close);

@@ -111,7 +111,8 @@ export class Site {
       Array.from(reader.groups(), ({ id }) => id),
       reader,
     );
-    const lost = lacking(this.acknowledged, held);
+    // The list of groups omits the deleted ones.
+    const lost = lacking(this.acknowledged, this.holdings([...this.acknowledged.keys()].map(decodeGroupKey), reader));
     if (lost !== undefined) this.#environment.lost(this, lost);
     for (const target of [this.stored, this.everStored]) addAll(target, held);
   }

@@ -7,6 +7,7 @@ import { expect, test, vi } from "vitest";
 import { createClient } from "../../create-client.ts";
 import { createNode } from "../../create-node.ts";
 import { createMemoryNetwork } from "../../transports/memory/memory-transport.ts";
+import { openRole } from "../../node/base-node.ts";
 import { Grove, notes } from "../../node/nodes.test-support.ts";
 import { saveState } from "../../node/save-state.ts";
 import { stoppedClock } from "../../node/stopped-clock.test-support.ts";
@@ -98,7 +99,7 @@ test("a chain of copying members waits for the groups that its head has fetched 
 test("own groups do not complete a first copy whose source has left without having all", async () => {
   await using grove = new Grove();
   const { disks, b } = await interruptedCopy(grove);
-  const c = await grove.start("c", ["b"]);
+  const c = await grove.start("c", ["b"], on());
   await expect.poll(() => c.phase).toBe("copying");
   for (const id of ["p", "q", "r"]) await put(c, id);
   await b.leave();
@@ -248,7 +249,7 @@ test("ephemeral servers confirm a client's write only once a lasting member has 
   const front = createMemoryNetwork();
   const access = { identify: (id: string) => ({ id, rules: { write: [["orders"]] } }) };
   const serving = (name: string) => ({ ephemeral: true, access, clients: front.transport(name), ...on() });
-  const lasting = await grove.start("a");
+  const lasting = await grove.start("a", [], on());
   const one = await grove.start("one", ["a"], serving("one"));
   await grove.start("two", ["one"], serving("two"));
   const start = (name: string) =>
@@ -279,14 +280,16 @@ test("ephemeral servers confirm a client's write only once a lasting member has 
 test("a job delivers again to a member that loses its power before it has synced", async () => {
   await using grove = new Grove();
   const disk = new SimulatedDisk();
-  await grove.start("a", [], on(disk));
+  const first = await grove.start("a", [], { ...on(disk), durability: "log" });
   const job = await grove.start("job", ["a"], { ephemeral: true });
   await job.caughtUp();
   const before = disk.afterPowerCut();
   disk.faults.fail = (operation) => (operation === "sync" ? new Error("no power") : undefined);
   await put(job, "x");
   const closing = grove.stop("job");
-  await expect.poll(() => job.phase).toBe("left");
+  // The job has asked for the sync that fails.
+  await expect.poll(() => openRole(first).driver.core.pipeline.failure).toBeDefined();
+  expect(job.phase).toBe("leaving");
   grove.network.reset("a", "job");
   await grove.stop("a").catch(() => {});
   // The retirement passes at once, while a group would still be on its way.
@@ -298,7 +301,7 @@ test("a job delivers again to a member that loses its power before it has synced
 
 test("a job that reuses its storage still asks before it acts", async () => {
   await using grove = new Grove();
-  const [a, disk] = [await grove.start("a"), new SimulatedDisk()];
+  const [a, disk] = [await grove.start("a", [], on()), new SimulatedDisk()];
   const start = (peers: string[]) =>
     grove.start("job", peers, { ...on(disk), ephemeral: true, transport: dialling(grove, "job") });
   await put(a, "deleted");

@@ -62,7 +62,7 @@ afterEach(async () => {
 const store = (name = "app"): StorageBackend => levelStorage(join(directory, name));
 
 async function start(options: NodeOptions): Promise<Node> {
-  const node = await createNode({ types, heartbeatMs: 50, ...options });
+  const node = await createNode({ types, storage: new SimulatedDisk().backend(), heartbeatMs: 50, ...options });
   nodes.push(node);
   return node;
 }
@@ -490,7 +490,7 @@ describe("the save state", () => {
   });
 
   it("does not call saved what is in memory only", async () => {
-    const node = await start({});
+    const node = await start({ storage: memoryStorage() });
     await (await node.open("m", map)).mutate((m) => m.set("k", 1));
     expect(saveState(node).getSnapshot().status).toBe("not saved");
   });
