@@ -93,7 +93,9 @@ describeInEngines("a page with the option relays", (engine) => {
       storage: memoryStorage(),
       transport: libp2pTransport({ admission: devices, relays: relays(relay.addresses()) }),
     });
-    const space = await (await openSpaces(devices, () => ({ types: [gCounter], onNotice() {} }))).create("Household");
+    const space = await (
+      await openSpaces(devices, () => ({ types: [gCounter], storage: memoryStorage(), onNotice() {} }))
+    ).create("Household");
     await expect.poll(() => relay.status().reservations).toBe(2);
     await expect.poll(() => leader.evaluate("typeof spaces")).toBe("object");
     await leader.evaluate(`spaces.join(${JSON.stringify(await space.invite("Bob"))}).then(() => {})`);

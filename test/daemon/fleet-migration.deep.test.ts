@@ -1,7 +1,7 @@
 // The procedure of docs/operations/fleet.md, with the commands as they stand there.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type NodeOptions, createMemoryNetwork, createNode, gCounter, memoryStorage, parseShareLink } from "coppice";
+import { type NodeOptions, createMemoryNetwork, createNode, gCounter, parseShareLink } from "coppice";
 import { levelStorage } from "coppice/level";
 import { expect, test } from "vitest";
 import { NO_FLEETS, canRunFleets, fleetUrl } from "../support/fleet-database.ts";
@@ -108,7 +108,6 @@ test.skipIf(!canRunFleets)(
 async function shareIn(options: NodeOptions, url: string): Promise<string> {
   const clients = createMemoryNetwork().transport("server");
   await using node = await createNode({
-    storage: memoryStorage(),
     ...options,
     clients,
     access: { identify: () => undefined },

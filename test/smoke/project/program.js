@@ -54,7 +54,7 @@ async function servesClients() {
   const clients = webSocketClients();
   const node = await createNode({
     types,
-    storage: memoryStorage(),
+    storage: levelStorage(join(data, "server")),
     clients,
     access: { identify: (id) => ({ id, rules: { write: ["hits"] } }) },
   });

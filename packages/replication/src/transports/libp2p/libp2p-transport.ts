@@ -67,7 +67,8 @@ export interface Libp2pTransportOptions extends PeerOptions {
  * import { libp2pTransport } from "coppice/libp2p";
  *
  * const b = await createNode({ storage: memoryStorage(), transport: libp2pTransport() });
- * const a = await createNode({ storage: memoryStorage(), transport: libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: [b.id] }) });
+ * const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: [b.id] });
+ * const a = await createNode({ storage: memoryStorage(), transport });
  * await b.connect(a.addresses()[0] ?? "");
  * console.log(b.peers().length); // 1
  * await Promise.all([a.close(), b.close()]);

@@ -35,6 +35,7 @@ const WRITER = `
   import { gCounter } from "@coppice/crdt";
   import { createNode } from "@coppice/replication";
   import { webSocketTransport } from "@coppice/replication/websocket";
+  import { memoryStorage } from "@coppice/storage";
   const node = await createNode({ storage: memoryStorage(), transport: webSocketTransport([]), credential: "ann" });
   await node.connect(process.argv[1]);
   await (await node.open("count", gCounter)).mutate((count) => count.increment(3), { ack: { replicas: 1 } });
