@@ -7,7 +7,9 @@ import type { Order } from "./program.ts";
 
 type Ack = Order["ack"];
 
-const ACKS: readonly Ack[] = ["memory", undefined, undefined, "sync", { replicas: 1 }, { replicas: 1, durable: true }];
+const ACKS: readonly Ack[] = ["memory", "sync", { replicas: 1 }, { replicas: 1, durable: true }];
+/** The share of the writes that name no acknowledgement. */
+const DEFAULT_SHARE = 1 / 3;
 const CHOICES = [
   "c/counter",
   "c/map",
@@ -37,7 +39,7 @@ export class Workload {
   }
 
   async writeAtRandom(member: Member, random: Random): Promise<void> {
-    const [choice, ack] = [random.pick(CHOICES), random.pick(ACKS)];
+    const [choice, ack] = [random.pick(CHOICES), random.chance(DEFAULT_SHARE) ? undefined : random.pick(ACKS)];
     if (random.chance(STOCK_SHARE)) {
       await (random.chance(0.2) ? this.clearStock(member, ack) : this.add(member, "c/stock", ack));
     } else if (choice === "remove") await this.#removeRecent(member, ack, random);
