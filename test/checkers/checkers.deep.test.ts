@@ -67,7 +67,7 @@ describe("the members' checker", LIMIT, () => {
 
   testPlant("members", "drop", "LOST", `${short} --faults none`);
   testPlant("members", "double", "DOUBLED", `${short} --faults none`);
-  testPlant("members", "no-sync", "LOST", `${short} --faults power-cut-all`);
+  testPlant("members", "no-sync", "LOST", "--members 3 --round-seconds 20 --faults power-cut-all");
   testPlant("members", "skip-restore", "WRONG_EPOCH", `${short} --faults restore`);
 });
 
