@@ -58,6 +58,8 @@ export interface TransportContext {
   readonly memberAddresses?: readonly string[] | undefined;
   /** @internal Whether the node is a client. */
   readonly isClient?: boolean;
+  /** @internal Whether this is the transport of `clients`, which shares its secrets with that of the members. */
+  readonly isForClients?: boolean;
   /** 16 hexadecimal digits, fresh for this process. */
   readonly incarnation: string;
   /** A small secret kept with the node's data, such as a private key. */

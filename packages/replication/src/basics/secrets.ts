@@ -2,6 +2,7 @@
 import type { BaseGroupStorage } from "@coppice/storage";
 
 export const NODE_SECRETS = [
+  "dialled",
   "empty-subdocuments",
   "expiry",
   "first-copy",

@@ -160,7 +160,7 @@ export interface NodeOptions<Word extends string = never> {
   readonly policies?: Readonly<Record<string, DomainPolicy<Word>>>;
   /** Settings for single groups. For each setting, the policy with the longest matching id applies. Default: none. */
   readonly groupPolicies?: readonly GroupPolicy<Word>[];
-  /** Whether to dial the peers of the last run again. Default true. */
+  /** Whether to dial the peers of the last run again, if they are still admitted. Default true. */
   readonly redialKnownPeers?: boolean;
   /**
    * Whether to dial admitted members that peers advertise, while this node has fewer than 8 connections, or fewer than

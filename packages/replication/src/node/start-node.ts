@@ -74,6 +74,7 @@ export function startNode<Store extends BaseGroupStorage, Made>(
         {
           ...context,
           events: clientEvents.events,
+          isForClients: true,
           ...(id !== undefined && { id, memberAddresses: options.transport?.addresses() }),
         },
         starting,

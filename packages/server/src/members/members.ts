@@ -62,8 +62,6 @@ export class Members implements AsyncDisposable {
   readonly #missed: MissedWrites;
   readonly #handovers: Handovers;
   #states = new Map<string, { readonly state: MemberState; readonly since: number }>();
-  /** The links of linked peers that send no reports. */
-  readonly #linksOfOlder = new Map<string, readonly string[]>();
   /** When each problem is due for its notice. */
   #noticesDue = new Map<string, number>();
   readonly #stop: () => void;
@@ -102,7 +100,7 @@ export class Members implements AsyncDisposable {
     const unwatch = node.onPeer(() => this.#update());
     const detach = admission.roll.attach({
       reports: () => this.#records.message(node.id),
-      hear: (by, told) => this.#hear(by, told),
+      hear: (_by, told) => this.#hear(told),
     });
     this.#stop = () => {
       clearInterval(timer);
@@ -141,7 +139,7 @@ export class Members implements AsyncDisposable {
     const labels = new Map(this.#options.admission.admitted().map(({ peer, label }) => [peer, label]));
     const members = [...this.#states].map(([peer, { state, since }]): Member => {
       const record = this.#records.add(peer);
-      const report = this.#linksOfOlder.has(peer) ? undefined : record.report;
+      const { report } = record;
       return {
         peer,
         name: record.given?.name ?? (record.report?.name || labels.get(peer)) ?? "",
@@ -296,11 +294,9 @@ export class Members implements AsyncDisposable {
     if (other !== undefined) throw invalid(`${other.peer} is called ${JSON.stringify(name)} already`);
   }
 
-  #hear(by: string, { members, reports, own }: Introductions): void {
+  #hear({ reports, own }: Introductions): void {
     const { roll } = this.#options.admission;
     this.#label = own?.label ?? this.#label;
-    if (reports === undefined) this.#linksOfOlder.set(by, members);
-    else this.#linksOfOlder.delete(by);
     const told = reports === undefined ? [] : (parseRecords(Buffer.from(reports).toString()) ?? []);
     const isMember = (peer: string): boolean =>
       !this.#isGone(peer) && (this.#states.has(peer) || !roll.isRemoved(peer));
@@ -334,7 +330,6 @@ export class Members implements AsyncDisposable {
         this.#records.delete(peer);
     }
     const linked = new Set(peers.map(({ id }) => id));
-    for (const peer of this.#linksOfOlder.keys()) if (!linked.has(peer)) this.#linksOfOlder.delete(peer);
     this.#handovers.update();
     // Peers may have brought a report of an earlier run: the next one is newer in any case.
     const own = this.#records.add(this.#node.id);
@@ -388,7 +383,7 @@ export class Members implements AsyncDisposable {
   #reached(without?: string, from: string = this.#node.id): ReadonlySet<string> {
     const reached = new Set([from]);
     for (const peer of reached) {
-      const linked = this.#linksOfOlder.get(peer) ?? this.#records.get(peer)?.report?.linked ?? [];
+      const linked = this.#records.get(peer)?.report?.linked ?? [];
       for (const next of linked) if (next !== without) reached.add(next);
     }
     return reached;

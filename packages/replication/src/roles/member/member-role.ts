@@ -101,7 +101,7 @@ export class MemberRole extends LocalRole {
       this.#clientEvents?.attach({ ...events, damaged: () => {} });
     }
     await this.#services.health.start();
-    if (options.redialKnownPeers ?? true) options.transport?.discovered(toDial(former?.peers ?? []), "record");
+    options.transport?.discovered(options.redialKnownPeers === false ? [] : toDial(former?.peers ?? []), "record");
     if (options.transport?.bans !== undefined) this.#followRoll(options.transport.bans);
     // The next run should find a new peer after a crash, too.
     subscriptions.peers.add((event) => event === "join" && void this.#storeAddresses());

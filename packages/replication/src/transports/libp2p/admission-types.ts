@@ -7,7 +7,8 @@ export interface PeerOptions {
   readonly peers?: readonly string[];
   /**
    * The peer ids that may dial this node; `"any"` admits everyone. Default: the ids in the `/p2p/` parts of `peers`. A
-   * peer that this node dials through `peers` or `connect` is also admitted.
+   * peer that this node dials through `peers` or `connect` is also admitted, and stays so in later runs unless a list omits it. Any
+   * other peer is admitted only for as long as this option admits it.
    */
   readonly allow?: readonly string[] | "any";
   /** Admits peers that present an invite while the node runs. None by default. */
@@ -132,8 +133,10 @@ export interface RollEntry {
 /** A member's message about admission. */
 export interface Introductions {
   readonly roll: readonly RollEntry[];
-  /** The peers that are connected to it. */
+  /** The peers that it admits apart from the roll, except for those that only `allow: "any"` admits. */
   readonly members: readonly PeerId[];
+  /** @internal Whether `members` has all of them. Release 0.6.0 lists its connected peers instead. */
+  readonly isWhole?: true;
   /** What its `Roll.reports` returned; absent from a member that has none. */
   readonly reports?: Uint8Array;
   /** Its entry about the receiver, which `roll` leaves out. */
@@ -151,7 +154,7 @@ export interface TokenChannel {
 
 /** The stored admission decisions that members exchange. Its methods never throw. */
 export interface Roll {
-  /** Whether a peer was removed, so that a connection in the last run does not admit it. */
+  /** Whether a peer was removed, so that a dial in an earlier run does not admit it. */
   isRemoved(peer: PeerId): boolean;
   /** Whether a peer is neither admitted nor dialled, regardless of the options. */
   isBanned?(peer: PeerId): boolean;
@@ -161,6 +164,12 @@ export interface Roll {
   isFormerCopy?(peer: PeerId, passes: string | undefined): boolean;
   /** Returns all decisions. */
   entries(): readonly RollEntry[];
+  /** @internal Returns the peers that are admitted because a member has named them. */
+  named?(): readonly PeerId[];
+  /** @internal The transport sets this. Whether only `allow: "any"` admits a peer. */
+  isVisitor?: ((peer: PeerId) => boolean) | undefined;
+  /** @internal And this. Returns the peers that the node lists in `allow`, or has dialled. */
+  ownPeers?: (() => readonly PeerId[]) | undefined;
   /** @internal Returns the decisions that are sent to other members. Default: all. */
   sharedEntries?(): readonly RollEntry[];
   /** Returns additional data for other members, of at most 128 KiB. It is called after each change. */

@@ -56,6 +56,9 @@ export interface DiallerOptions {
   wasEncrypted(address: string): boolean;
   /** The peer has been dialled on purpose and may dial back. */
   admit(peer: PeerId): void;
+  /** The peer has answered at a lasting address. */
+  reached?(peer: PeerId): void;
+  /** Whether a peer may be dialled at an address that is not wanted. */
   admits(peer: PeerId): boolean;
   /** Such a peer is not dialled; its addresses are kept for when it is admitted again. */
   isBanned(peer: PeerId): boolean;
@@ -372,6 +375,7 @@ export class Dialler {
       target.peer = peer;
       // A peer dialled because of a hint is admitted for another reason, which may end.
       if (target.origin === "wanted" || (acceptsAliases && peer !== named)) admit(peer);
+      else if (target.origin === "lasting") this.#options.reached?.(peer);
     }
     if (isBanned(peer)) {
       abortQuietly(connection, banned(peer));

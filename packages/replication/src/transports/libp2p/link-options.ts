@@ -11,7 +11,7 @@ export interface LinkOptions {
   readonly allow: ReadonlySet<PeerId> | "any";
   readonly admission: Admission | undefined;
   readonly invitation: Invitation | undefined;
-  /** Whether `allow` was given: then the peers of the last run need to be in it. */
+  /** Whether `allow` was given: then the peers that earlier runs have dialled need to be in it. */
   readonly isAllowGiven: boolean;
   readonly heartbeatMs: number;
   /** For `peers` and `connect`. Throws `BAD_ADDRESS`. */

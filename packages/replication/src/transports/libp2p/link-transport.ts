@@ -17,6 +17,7 @@ import { abortQuietly } from "./abort-quietly.ts";
 import { endpointOf, parseHint, peerOf } from "./address.ts";
 import { Reception, inviteRefused, presentInvite } from "./admission.ts";
 import type { Attachment, Invitation } from "./admission-types.ts";
+import { DialledPeers } from "./dialled-peers.ts";
 import { Dialler } from "./dialler.ts";
 import type { Gate, Host, LendingTransport, OpenHost, Tenant } from "./host.ts";
 import { Introducer } from "./introductions.ts";
@@ -47,9 +48,7 @@ export class LinkTransport implements Transport {
   #starting: Promise<PeerId> | undefined;
   #stopping: Promise<void> | undefined;
   #running: Running | undefined;
-  readonly #dialled: Set<PeerId>;
-  /** Linked in the last run, where nobody says who is admitted. */
-  readonly #remembered = new Set<PeerId>();
+  readonly #dialled: DialledPeers;
   #events: TransportEvents | undefined;
   readonly #reception: Reception | undefined;
   readonly #refused = new Set<PeerId>();
@@ -68,7 +67,7 @@ export class LinkTransport implements Transport {
     this.#openHost = openHost;
     this.#reception =
       options.admission && new Reception(options.admission, (peer) => this.#tenant?.admits(peer) === true);
-    this.#dialled = new Set(options.peers.map(peerOf).filter((peer) => peer !== undefined));
+    this.#dialled = new DialledPeers(options);
   }
 
   async start(context: TransportContext, { signal }: { signal?: AbortSignal } = {}): Promise<PeerId> {
@@ -81,9 +80,15 @@ export class LinkTransport implements Transport {
 
   async #start(context: TransportContext, signal: AbortSignal | undefined): Promise<PeerId> {
     this.#events = context.events;
+    await this.#dialled.open(context);
     const host = await this.#openHost(context, this.#gate());
     const { node } = host;
     this.#attachment = await this.#options.admission?.attach?.(this.#forAdmission(context, host));
+    const roll = this.#options.admission?.roll;
+    if (roll !== undefined) {
+      roll.isVisitor = (peer) => this.#admits(peer) && !this.#isChosen(peer);
+      roll.ownPeers = () => this.#ownPeers();
+    }
     const running = this.#assemble(context, host);
     const { invitation } = this.#options;
     try {
@@ -216,6 +221,7 @@ export class LinkTransport implements Transport {
       throw new ReplicationError("BAD_ADDRESS", `${JSON.stringify(address)} is this node's own address`);
     }
     if (peer !== undefined) this.#dialled.add(peer);
+    running.introducer?.changed();
     return running.dialler.connect(parsed, signal);
   }
 
@@ -224,23 +230,44 @@ export class LinkTransport implements Transport {
     if (running === undefined) return;
     // What a peer elsewhere calls loopback is not the loopback here.
     const isElsewhere = teller !== undefined && teller.localAddresses === undefined;
-    for (const text of addresses) {
-      if (isElsewhere && isLoopback(text)) continue;
-      const address = parseHint(text);
-      const peer = address === undefined ? undefined : peerOf(address);
-      if (address === undefined || peer === undefined || peer === running.host.node.peerId.toString()) continue;
-      // Without a list of its own, a node admits whom it has dialled on purpose, in the last run too.
-      if (source === "record" && !this.#options.isAllowGiven) this.#remembered.add(peer);
-      if (this.#admits(peer)) running.dialler.follow(address, source === "record" ? "lasting" : "hint");
+    const found = addresses.flatMap((text) => {
+      const address = isElsewhere && isLoopback(text) ? undefined : parseHint(text);
+      const peer = address && peerOf(address);
+      return address && peer && peer !== running.host.node.peerId.toString() ? { address, peer } : [];
+    });
+    if (source === "peers") {
+      for (const { address, peer } of found) if (this.#admits(peer)) running.dialler.follow(address, "hint");
+      return;
     }
+    const decided = new Set(this.#options.admission?.roll?.entries().map(({ peer }) => peer));
+    this.#dialled.recall(
+      found.map(({ peer }) => peer),
+      (peer) => decided.has(peer) || this.#admits(peer),
+    );
+    for (const { address, peer } of found) if (this.#mayDial(peer)) running.dialler.follow(address, "lasting");
   }
 
   #admits(peer: PeerId): boolean {
+    return this.#isChosen(peer) || (this.#options.allow === "any" && !this.#isBanned(peer));
+  }
+
+  /** Whether a peer is admitted for a reason other than `allow: "any"`. */
+  #isChosen(peer: PeerId): boolean {
     const { allow, admission } = this.#options;
     if (this.#isBanned(peer)) return false;
-    if (allow === "any" || allow.has(peer) || this.#dialled.has(peer)) return true;
+    if ((allow !== "any" && allow.has(peer)) || this.#dialled.has(peer)) return true;
     if (admission?.roll?.isRemoved(peer) === true) return false;
-    return this.#remembered.has(peer) || admission?.admits(peer) === true;
+    return this.#dialled.isRecalled(peer) || admission?.admits(peer) === true;
+  }
+
+  #mayDial(peer: PeerId): boolean {
+    if (!this.#dialled.isUnexplained(peer)) return this.#admits(peer);
+    return this.#admits(peer) || this.#options.admission?.roll?.isRemoved(peer) !== true;
+  }
+
+  #ownPeers(): PeerId[] {
+    const { allow } = this.#options;
+    return [...(allow === "any" ? [] : allow), ...this.#dialled.all()];
   }
 
   get approach(): NonNullable<Transport["approach"]> {
@@ -261,12 +288,10 @@ export class LinkTransport implements Transport {
     return this.bans?.isBanned?.(peer) === true;
   }
 
-  /** Ends the link to a peer if it was removed. Also works while the transport is starting. */
+  /** Ends the link to a peer that is no longer admitted. Also works while the transport is starting. */
   #dropIfRemoved(peer: PeerId, table: LinkTable, dialler: Dialler): void {
-    if (!this.#isBanned(peer)) {
-      if (this.#options.admission?.roll?.isRemoved(peer) !== true || this.#admits(peer)) return;
-      dialler.disconnect(peer);
-    }
+    if (this.#admits(peer)) return;
+    if (!this.#isBanned(peer)) dialler.disconnect(peer);
     void table.disconnect(peer);
   }
 
@@ -303,6 +328,7 @@ export class LinkTransport implements Transport {
 
   abandon(): void {
     this.#isAbandoned = true;
+    void this.#dialled.close();
     this.#tenant?.abandon();
   }
 
@@ -324,6 +350,8 @@ export class LinkTransport implements Transport {
     this.#reception?.close();
     await running.table.stop();
     await running.host.stop();
+    await this.#dialled.save();
+    await this.#dialled.close();
     await this.#attachment?.detach();
   }
 
@@ -381,8 +409,9 @@ export class LinkTransport implements Transport {
       open: (stream, connection: Connection) => table.open(stream, connection),
       linkTo: (peer) => table.linkTo(peer),
       wasEncrypted: (address) => this.#encrypted.delete(address),
-      admit: (peer) => void this.#dialled.add(peer),
-      admits,
+      admit: (peer) => this.#dialled.add(peer),
+      reached: (peer) => this.#dialled.reached(peer),
+      admits: (peer) => this.#mayDial(peer),
       isBanned: (peer) => this.#isBanned(peer),
       refused: (peer, address) => this.#attachment?.refused?.(peer, address),
       isRefusedBy: (peer) => this.#attachment?.isRefusedBy?.(peer) === true,

@@ -122,6 +122,16 @@ describe("memory network", () => {
     expect(a.count("notice")).toBe(0);
   });
 
+  it("neither dials nor admits a hinted peer that its list omits", async () => {
+    const network = createMemoryNetwork();
+    const start = (name: string, options = {}) =>
+      new TestPeer(network.transport(name, options), new Map(), "00000000000000aa").start();
+    const [a, b] = [await start("a", { allow: [] }), await start("b")];
+    a.transport.discovered(["memory:/b"], "record");
+    await expect(b.transport.connect("memory:/a")).rejects.toMatchObject({ code: "NOT_ADMITTED" });
+    await Promise.all([a.transport.stop(), b.transport.stop()]);
+  });
+
   it("loses, duplicates and reorders frames when told to, and not otherwise", async () => {
     const { clock, network, pair } = world();
     const [a, b] = await pair();

@@ -1,6 +1,7 @@
 // What a node stores about invites and the peers that they admitted.
 import { ReplicationError } from "../../../error.ts";
 import type { Entry } from "./entry.ts";
+import type { NamedPeer } from "./named-peers.ts";
 import type { SigningKey } from "./vouchers.ts";
 
 /** An invite that is open, without its secret. */
@@ -87,6 +88,8 @@ export interface AdmissionRecord {
   readonly joined: readonly Joined[];
   /** Absent in files of earlier versions. */
   readonly removed?: readonly RemovedPeer[];
+  /** Absent if there are none. */
+  readonly named?: readonly NamedPeer[];
   /** Only in the file of a daemon: when the last of its invites expires, used and revoked ones included. */
   readonly answersUntil?: number;
   /** Only there, too. */
@@ -120,7 +123,8 @@ export function parseAdmission(text: string, where: string): AdmissionRecord {
 }
 
 function isWhole(file: unknown): file is AdmissionRecord {
-  const { version, invites, admitted, joined, removed = [], devices = [] } = (file ?? {}) as Partial<AdmissionRecord>;
+  const record = (file ?? {}) as Partial<AdmissionRecord>;
+  const { version, invites, admitted, joined, removed = [], named = [], devices = [] } = record;
   return (
     version === 1 &&
     Array.isArray(invites) &&
@@ -131,6 +135,8 @@ function isWhole(file: unknown): file is AdmissionRecord {
     admitted.every((peer: Partial<AdmittedPeer>) => isNamed(peer, peer.admittedAt)) &&
     Array.isArray(removed) &&
     removed.every((peer: Partial<RemovedPeer>) => isNamed(peer, peer.removedAt)) &&
+    Array.isArray(named) &&
+    named.every(({ peer, by }: Partial<NamedPeer>) => typeof peer === "string" && typeof by === "string") &&
     Array.isArray(devices) &&
     devices.every(
       ({ peer, addresses }: Partial<PairedDevice>) => typeof peer === "string" && Array.isArray(addresses),

@@ -5,6 +5,7 @@ import type { AdmissionRecord, InviteInfo, Joined, StoredInvite } from "./admiss
 import { renamed } from "./entry.ts";
 import { type Greeting, encodeGreeting } from "./greeting.ts";
 import { CODE_BYTES, inviteIdOf } from "./invite-text.ts";
+import { NamedPeers } from "./named-peers.ts";
 import { AdmissionRoll, type StoredEntry, type Trust } from "./roll.ts";
 
 /** How long an invite is valid by default, and at most. */
@@ -37,6 +38,7 @@ export class AdmissionStore implements Admission {
     for (const invite of invites) this.#invites.set(invite.id, invite);
     const isNewcomer = trust.isNewcomer || joined.length > 0;
     this.roll = new Roll(entriesOf(record), { ...trust, isNewcomer }, () => this.save());
+    this.roll.names = new NamedPeers(record.named);
     this.#joined = [...joined];
   }
 
@@ -204,7 +206,15 @@ export class AdmissionStore implements Admission {
       const entries = this.roll.entries();
       const admitted = entries.flatMap(({ at, isRemoved, ...rest }) => (isRemoved ? [] : { ...rest, admittedAt: at }));
       const removed = entries.flatMap(({ at, isRemoved, ...rest }) => (isRemoved ? { ...rest, removedAt: at } : []));
-      await this.#write({ version: 1, invites: [...this.#invites.values()], admitted, removed, joined: this.#joined });
+      const [invites, named] = [[...this.#invites.values()], this.roll.names.toStore()];
+      await this.#write({
+        version: 1,
+        invites,
+        admitted,
+        removed,
+        joined: this.#joined,
+        ...(named.length > 0 && { named }),
+      });
     };
     const writing = this.#writing.then(write);
     this.#writing = writing.catch(() => undefined);

@@ -1,7 +1,8 @@
 import type { Introductions, TokenChannel } from "../admission-types.ts";
 import type { OwnStanding } from "./admission-record.ts";
 import type { Entry } from "./entry.ts";
-import { AdmissionRoll, remember } from "./roll.ts";
+import { remember } from "./named-peers.ts";
+import { AdmissionRoll } from "./roll.ts";
 
 /** What is sent and received along with the roll: the members' reports. */
 export interface Reporter {
@@ -69,6 +70,16 @@ export class DaemonRoll extends AdmissionRoll {
     return this.trust.takesIntroductions ?? true;
   }
 
+  protected override heeds(by: string): boolean {
+    return this.takesIntroductions && super.heeds(by);
+  }
+
+  /** What it has taken from members in earlier runs counts only while it takes introductions. */
+  override admits(peer: string): boolean {
+    const entry = this.get(peer);
+    return super.admits(peer) && (this.takesIntroductions || (entry !== undefined && entry.by === undefined));
+  }
+
   /** Returns how to detach it. */
   attach(reporter: Reporter): () => void {
     this.#reporter = reporter;
@@ -85,19 +96,17 @@ export class DaemonRoll extends AdmissionRoll {
     if (this.isBanned(by)) return;
     // A first admission overrules no removal, so it is not worth a write.
     if (told.own?.isRemoved === false && told.own.at > (this.standing?.at ?? 1)) this.#stand({ at: told.own.at });
-    super.introduce(by, this.takesIntroductions ? told : { ...told, members: [] });
+    super.introduce(by, told);
     if (this.#reporter === undefined) this.#early.set(by, told);
     else this.#reporter.hear(by, told);
   }
 
   override takeDecisions(by: string, roll: readonly Entry[]): void {
-    if (this.takesIntroductions || this.isBanned(by)) return super.takeDecisions(by, roll);
-    for (const { peer, isRemoved } of roll) if (!isRemoved) remember(this.#unheeded, peer, by);
-    const bans = roll.filter(({ peer, isBanned }) => isBanned === true || this.isBanned(peer));
-    super.takeDecisions(
-      by,
-      bans.map((entry) => (entry.isRemoved ? entry : { ...entry, isUnheeded: true })),
-    );
+    if (!this.takesIntroductions && !this.isBanned(by)) {
+      for (const { peer, isRemoved } of roll)
+        if (!isRemoved && !this.#unheeded.has(peer)) remember(this.#unheeded, peer, by);
+    }
+    super.takeDecisions(by, roll);
   }
 
   override introducerOf(peer: string): string | undefined {

@@ -71,7 +71,7 @@ test("a node with a list of its own takes nobody, and remembers who was introduc
   expect([known.introducerOf(ANN), known.introducerOf(BOB)]).toEqual([HOST, undefined]);
 });
 
-test("a node that came by an invite admits whom its members are linked with, unless they were removed", () => {
+test("a node that came by an invite admits whom its members name, unless they were removed", () => {
   for (const isNewcomer of [false, true]) {
     const known = roll({ isNewcomer });
     known.introduce(HOST, { roll: [], members: [ANN, BOB] });
@@ -79,6 +79,33 @@ test("a node that came by an invite admits whom its members are linked with, unl
     expect([known.admits(ANN), known.admits(BOB)]).toEqual([isNewcomer, false]);
     expect(known.entries()).toHaveLength(1);
   }
+});
+
+test("only the whole list of the first namer withdraws a name, and no other brings it back", () => {
+  const known = roll({ isNewcomer: true });
+  const afterList = (by: string, members: readonly string[], isWhole: boolean): boolean => {
+    known.introduce(by, { roll: [], members, ...(isWhole && { isWhole }) });
+    return known.admits(ANN);
+  };
+  expect([afterList(HOST, [ANN], true), afterList(BOB, [], true), afterList(HOST, [], false)]).not.toContain(false);
+  expect([afterList(HOST, [], true), afterList(BOB, [ANN], true)]).toEqual([false, false]);
+  expect(afterList(HOST, [ANN], true)).toBe(true);
+});
+
+test("the echo of a node's own list does not admit a peer that it has taken out", () => {
+  const known = roll({ isNewcomer: true });
+  for (const own of [[ANN], []]) {
+    known.ownPeers = () => own;
+    known.introduce(HOST, { roll: [], members: [ANN], isWhole: true });
+  }
+  expect(known.admits(ANN)).toBe(false);
+});
+
+test("a visitor admits nobody, but its bans count", () => {
+  const known = roll({ isNewcomer: true }, [entry(BOB, 1)]);
+  known.isVisitor = (peer) => peer === HOST;
+  known.introduce(HOST, { roll: [entry(ANN, 1), { ...entry(BOB, 5, true), isBanned: true }], members: [ANN] });
+  expect([known.members(), known.isBanned(BOB)]).toEqual([[], true]);
 });
 
 test("what a member may bring is bounded", () => {

@@ -13,6 +13,7 @@ import {
   renamed,
   toParts,
 } from "./entry.ts";
+import { NamedPeers } from "./named-peers.ts";
 import { opensLock } from "./passes.ts";
 
 /** A decision, and which member told of it; undefined for one that was made here. */
@@ -22,20 +23,18 @@ export interface StoredEntry extends Entry {
   readonly via?: string | undefined;
   /** When this node took the decision, by its own clock. Absent in records of releases up to 0.2.0, where `at` is a time. */
   readonly since?: number;
-  /** It ended a ban on a node that takes no introductions, and admits nobody there. */
+  /** It ended a ban, but came from a peer whose admissions this node does not take. It admits nobody here. */
   readonly isUnheeded?: true;
 }
 
 /** No further admission is taken from members while so many are shared. Removals have no limit, and do not count. */
 const ADMISSIONS_MAX = 1000;
-/** Members named by others that a node which came by an invite admits. */
-const NAMED_MAX = 1000;
 
 /** Which members a node believes. */
 export interface Trust {
   /** Whether members may introduce others to a daemon; else it only remembers who was introduced. Bans count either way. */
   readonly takesIntroductions?: boolean;
-  /** Whether this node came by an invite: then it admits whom its members are linked with, for it knows nobody else. */
+  /** Whether this node came by an invite: then it admits whom its members name, for it knows nobody else. */
   readonly isNewcomer?: boolean;
   /** @internal Takes the tokens of members. */
   readonly tokens?: TokenChannel | undefined;
@@ -65,6 +64,8 @@ export class AdmissionRoll implements Roll {
   onJoin: (() => void) | undefined = undefined;
   onAdmit: (() => void) | undefined = undefined;
   hasEnded: ((peer: string) => boolean) | undefined = undefined;
+  isVisitor: ((peer: string) => boolean) | undefined = undefined;
+  ownPeers: (() => readonly string[]) | undefined = undefined;
   /** Called when a member confirms that this device has left. */
   onLeft: (() => void) | undefined;
   /** The peers of a discarded roll. They are refused until they have an entry again, and no member is notified. */
@@ -72,8 +73,8 @@ export class AdmissionRoll implements Roll {
   /** The peers that have answered that this device was removed, each with this device's passes at that time. */
   readonly refusers: Map<string, string | undefined> = new Map();
   declare trust: Trust;
+  names: NamedPeers = new NamedPeers();
   readonly #entries = new Map<string, StoredEntry>();
-  readonly #named = new Map<string, string>();
   readonly #watchers = new Set<() => void>();
   readonly #save: () => Promise<void>;
 
@@ -96,7 +97,17 @@ export class AdmissionRoll implements Roll {
 
   admits(peer: string): boolean {
     const entry = this.get(peer);
-    return !this.isRemoved(peer) && (entry === undefined ? this.#named.has(peer) : entry.isUnheeded !== true);
+    if (this.isRemoved(peer)) return false;
+    return entry === undefined ? this.names.namerOf(peer) !== undefined : entry.isUnheeded !== true;
+  }
+
+  named(): string[] {
+    return this.names.current().flatMap(({ peer }) => (this.admits(peer) ? peer : []));
+  }
+
+  /** Whether this node takes admissions from a peer. Those of a visitor would outlast the setting that has let it in. */
+  protected heeds(by: string): boolean {
+    return this.isVisitor?.(by) !== true;
   }
 
   isRemoved(peer: string): boolean {
@@ -114,14 +125,14 @@ export class AdmissionRoll implements Roll {
 
   /** All admitted peers. */
   members(): string[] {
-    return [...new Set([...this.#entries.keys(), ...this.#named.keys()])].filter((peer) => this.admits(peer));
+    return [...new Set([...this.#entries.keys(), ...this.named()])].filter((peer) => this.admits(peer));
   }
 
   /** Forgets all decisions. */
   discard(): void {
-    for (const peer of [...this.#entries.keys(), ...this.#named.keys()]) this.discarded.add(peer);
+    for (const peer of [...this.#entries.keys(), ...this.named()]) this.discarded.add(peer);
     this.#entries.clear();
-    this.#named.clear();
+    this.names.clear();
     this.onDiscard?.();
   }
 
@@ -135,7 +146,7 @@ export class AdmissionRoll implements Roll {
     const admitted = peers.filter((peer) => this.get(peer)?.isRemoved === false);
     for (const peer of admitted) {
       this.erase(peer);
-      this.#named.delete(peer);
+      this.names.delete(peer);
       this.trust.onExpired?.(peer);
     }
     if (admitted.length > 0) void this.#save().catch(() => undefined);
@@ -161,7 +172,7 @@ export class AdmissionRoll implements Roll {
   }
 
   /** Gives an entry to a member that older nodes and daemons know without one. Any decision overrules it. */
-  enlist(peer: string, by: string = this.#named.get(peer) ?? this.self): void {
+  enlist(peer: string, by: string = this.names.namerOf(peer) ?? this.self): void {
     if (this.#entries.has(peer) || this.isRemoved(peer) || this.#room() <= 0) return;
     this.takeDecisions(by, [{ peer, at: 1, isRemoved: false, label: "" }]);
   }
@@ -227,9 +238,9 @@ export class AdmissionRoll implements Roll {
     // It may have been removed while its message was being read.
     if (this.isBanned(by)) return;
     // A node that an operator has added knows as few as one that came by an invite.
-    if (this.trust.isNewcomer || own?.isRemoved === false) {
-      for (const peer of members) if (isPeerId(peer)) remember(this.#named, peer, by);
-    }
+    const takesNames = this.heeds(by) && (this.trust.isNewcomer === true || own?.isRemoved === false);
+    const isReserved = this.names.reserve(this.self, this.ownPeers?.().filter((peer) => members.includes(peer)) ?? []);
+    if ((takesNames && this.names.take(by, members, told.isWhole === true)) || isReserved) this.changed();
     this.takeDecisions(by, roll);
   }
 
@@ -262,8 +273,9 @@ export class AdmissionRoll implements Roll {
     this.takeDecisions(by, others);
   }
 
-  takeDecisions(by: string, roll: readonly Entry[]): void {
+  takeDecisions(by: string, entries: readonly Entry[]): void {
     if (this.isBanned(by)) return;
+    const roll = this.heeds(by) ? entries : this.#bansIn(entries);
     const isNews = (told: Entry): boolean => merge(this.get(told.peer), told) !== this.get(told.peer);
     let news = roll.filter((told) => isPeerId(told.peer) && told.peer !== this.self && isNews(told));
     if (!this.#takeOwnName(roll) && news.length === 0) return;
@@ -282,6 +294,12 @@ export class AdmissionRoll implements Roll {
     for (const told of news) if (told.isRemoved || this.#entries.has(told.peer) || room-- > 0) this.#merge(by, told);
     for (const entry of new Set([...before, ...this.entries()])) if (entry.isRemoved) this.#uphold(entry);
     this.changed();
+  }
+
+  /** Bans and their ends count from any peer. */
+  #bansIn(entries: readonly Entry[]): StoredEntry[] {
+    const bans = entries.filter(({ peer, isBanned }) => isBanned === true || this.isBanned(peer));
+    return bans.map((entry) => (entry.isRemoved ? entry : { ...entry, isUnheeded: true }));
   }
 
   /** What a member has told counts at once: should it not be stored, members tell it again after a restart. */
@@ -330,7 +348,7 @@ export class AdmissionRoll implements Roll {
     const kept = new Set(keeps);
     const suspects = new Set([removed]);
     for (const through of suspects) {
-      for (const [peer, by] of this.#named) {
+      for (const { peer, by } of this.names.current()) {
         if (by !== through || kept.has(peer) || this.#entries.has(peer)) continue;
         // No ban: the settings of a daemon may name it.
         this.#entries.set(peer, { peer, at: 1, isRemoved: true, label: "", inviter: by });
@@ -370,13 +388,4 @@ function undoesOnly(told: Entry, known: Entry | undefined): boolean {
 function nameAfter(known: Entry | undefined, label: string): Pick<Entry, "label" | "renames"> {
   if (known === undefined) return { label: labelOf(label) };
   return label === "" || label === known.label ? laterName(known, known) : renamed(known, label);
-}
-
-/** Members are named again and again, so the names that make room are those of peers that are gone. */
-export function remember(names: Map<string, string>, peer: string, by: string): void {
-  const first = names.get(peer) ?? by;
-  names.delete(peer);
-  names.set(peer, first);
-  const [oldest = ""] = names.keys();
-  if (names.size > NAMED_MAX) names.delete(oldest);
 }
