@@ -50,7 +50,9 @@ describe.for([
     const [changes, written] = [[] as FeedChange<string>[], [] as unknown[]];
     const { node, table, delivered } = await start({
       now: () => Date.now() + aheadMs,
-      feeds: [changeFeed({ name: "all", table: services, handle: (some) => void changes.push(...some) })],
+      feeds: [
+        changeFeed({ name: "all", table: services, allowStale: true, handle: (some) => void changes.push(...some) }),
+      ],
       access: {
         identify: (id) => ({ id, rules: { write: [["services"]] } }),
         checks: [checkRows(services, ({ before }) => (before?.id === "fixed" ? "it is fixed" : undefined))],
@@ -133,6 +135,7 @@ test.for([3, 12_000])("a sink that writes back %i rows falls silent, also after 
     const feed = changeFeed({
       name: "ports",
       table: services,
+      allowStale: true,
       versions: () => versions.values(),
       async handle(changes) {
         await opened;

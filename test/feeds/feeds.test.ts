@@ -120,7 +120,9 @@ test("users keep their keys when they also write the version of the schema", asy
 
 test("a member gets the keys of its peers' writes, and a cleared map whole", async () => {
   const [network, type, changes] = [createMemoryNetwork(), lwwMap<number>(), [] as FeedChange[]];
-  const feeds = [changeFeed({ name: "all", prefix: ["in"], handle: (batch) => changes.push(...batch) })];
+  const feeds = [
+    changeFeed({ name: "all", prefix: ["in"], allowStale: true, handle: (batch) => changes.push(...batch) }),
+  ];
   await start({ types: [type], transport: network.transport("a"), feeds });
   const peer = await start({ transport: network.transport("b") });
   await peer.connect("memory:/a");
@@ -172,6 +174,7 @@ test.for(["before", "during", "after"])("a user is named if the first peer links
       name: "trail",
       prefix: ["notes"],
       reserve,
+      prune() {},
       handle: (changes) => void users.push(...changes.flatMap((change) => change.users.map((user) => user.id))),
     });
   const peer = await start({ transport: network.transport("peer") });
@@ -391,6 +394,11 @@ test("bad options are refused with their cause", async () => {
     [{ handle: down, prune: down }, "prune needs reserve"],
     [{ handle: down, sweep: true }, "sweep needs reserve"],
     [{ handle: down, reserve: true }, "reserve must"],
+    [{ handle: down }, "give reserve, and prune or versions"],
+    [{ handle: down, reserve: down }, "give reserve, and prune or versions"],
+    [{ handle: down, versions: down }, "give reserve, and prune or versions"],
+    [{ handle: down, allowStale: "false" as never }, "allowStale must"],
+    [{ url: "http://127.0.0.1/", secret: `whsec_${"A".repeat(32)}` }, "give reserve: true"],
     [{ url: "nowhere" }, "url must"],
     [{ url: "http://127.0.0.1/", secret: "short" }, "secret must"],
   ] as const)
@@ -404,6 +412,7 @@ test("prints a handler's failure by default, but not that it has opened a group 
   const feed = changeFeed({
     name: "counters",
     prefix: ["counters"],
+    allowStale: true,
     async handle(changes, node) {
       for (const { group, isDeletion } of changes) {
         if (group[1] === "broken") down();

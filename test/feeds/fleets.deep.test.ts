@@ -30,7 +30,10 @@ test("a server that cannot reach the sink hands the feed over, with its lag", as
 
 test.runIf(hasPostgres)("a clean restart resends nothing, but a copy of the stopped files starts over", async () => {
   const [postgres, ordered, plain] = [await database(), new Sink(), new Sink()];
-  const feeds = [ordered.feed(), plain.feed({ name: "plain", reserve: undefined as never, prune: undefined as never })];
+  const feeds = [
+    ordered.feed(),
+    plain.feed({ name: "plain", reserve: undefined as never, prune: undefined as never, allowStale: true }),
+  ];
   const serve = (): Promise<Node> => start({ fleet: postgresFleet(postgresUrl(postgres.port)), feeds });
   // Spares the test the ten seconds of each claim.
   const expire = (): Promise<string> =>

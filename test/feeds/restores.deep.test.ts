@@ -360,7 +360,7 @@ test("positions rise after a restore of the sink", async () => {
 test("a feed that gets reserve back sends again what the sink has ignored without it", async () => {
   const [sink, fleet] = [new Sink(), memoryFleet()];
   await deliverOne(fleet, sink, "a");
-  const ignoring = changeFeed({ name: "copy", table: cards, handle() {} });
+  const ignoring = changeFeed({ name: "copy", table: cards, handle() {}, allowStale: true });
   const node = await start({ fleet: fleet.journal(), feeds: [ignoring] });
   await (await openTable(node, cards)).put(card("b", 1));
   await expectStatus(node, { delivered: 1, pending: 0 });

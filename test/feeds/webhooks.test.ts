@@ -68,7 +68,7 @@ test(
   async () => {
     const receiver = new Receiver();
     const node = await start({
-      feeds: [changeFeed({ name: "hook", prefix: [], url: await receiver.listen(), secret })],
+      feeds: [changeFeed({ name: "hook", prefix: [], url: await receiver.listen(), secret, allowStale: true })],
     });
     await (await node.open("a", orMap(gCounter))).mutate((map) => map.at("n").increment());
     await (await node.open("b", orMap(lwwRegister<string>()))).mutate((map) => map.at("t").set("x"));
@@ -155,7 +155,14 @@ test(
   { tags: "deep" },
   async () => {
     const receiver = new Receiver();
-    const feed = changeFeed({ name: "hook", prefix: [], url: await receiver.listen(), secret, timeoutMs: 1000 });
+    const feed = changeFeed({
+      name: "hook",
+      prefix: [],
+      url: await receiver.listen(),
+      secret,
+      timeoutMs: 1000,
+      allowStale: true,
+    });
     receiver.refuse = (response) => response.writeHead(307, { location: "/other" }).end();
     const node = await start({ feeds: [feed] });
     await (
@@ -179,7 +186,7 @@ test.each(["--data", ...(hasPostgres ? ["--fleet"] : [])])(
   { tags: "deep" },
   async (flag) => {
     const [receiver, work, { flags, sign }] = [new Receiver(), await temporaryDirectory(), await users()];
-    const feed = { name: "hook", prefix: ["notes"], url: await receiver.listen(), secret };
+    const feed = { name: "hook", prefix: ["notes"], url: await receiver.listen(), secret, reserve: true };
     await writeFile(`${work}/feeds.mjs`, `export const feeds = [${JSON.stringify(feed)}], removed = ["old"];`);
     const place =
       flag === "--data" ? [`${work}/data`, "--listen", "/ip4/127.0.0.1/tcp/0"] : [postgresUrl((await database()).port)];
@@ -243,3 +250,10 @@ test(
     await expect.poll(() => prunes, WAIT).not.toEqual([]);
   },
 );
+
+test("a daemon does not start with a webhook that a restore would leave outdated", { tags: "deep" }, async () => {
+  const work = await temporaryDirectory();
+  const feed = { name: "hook", prefix: [], url: await new Receiver().listen(), secret };
+  await writeFile(`${work}/feeds.mjs`, `export const feeds = [${JSON.stringify(feed)}];`);
+  await expect(Daemon.start(`${work}/data`, "--feeds", `${work}/feeds.mjs`)).rejects.toThrow("give reserve: true");
+});

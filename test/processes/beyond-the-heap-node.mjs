@@ -11,6 +11,7 @@ const [type, fed, notices, open] = [yjsDoc(), new Set(), [], []];
 const feed = changeFeed({
   name: "all",
   prefix: ["notes"],
+  allowStale: true,
   async handle(changes, node) {
     for (const { group } of changes) {
       (await node.open(group, type)).close();

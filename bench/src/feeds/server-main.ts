@@ -23,6 +23,7 @@ const feed = changeFeed({
   table: TABLE,
   timeoutMs: 600_000,
   reserve: (position) => (highest = Math.max(highest, position)),
+  allowStale: true,
   async handle(changes) {
     if (isStalled) {
       hangingCalls++;

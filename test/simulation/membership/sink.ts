@@ -42,6 +42,8 @@ export class Sink {
         name: table.name,
         table,
         reserve: (position) => (this.#reserved = Math.max(this.#reserved, position)),
+        // Each table is one group, which no restore removes.
+        prune() {},
         handle: (changes) => this.#handle(table.name, changes as readonly TableChange<Row, string>[]),
       }),
     );

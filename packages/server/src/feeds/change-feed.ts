@@ -24,6 +24,7 @@ const OPTIONS: Record<keyof AnyOptions, true> = {
   versions: true,
   prune: true,
   sweep: true,
+  allowStale: true,
   timeoutMs: true,
   batchSize: true,
 };
@@ -66,6 +67,7 @@ export function changeFeed(options: AnyOptions): Feed {
   const home = encodeGroupId(selection === "" || typeof below === "string" ? "feeds" : [domainOf(below), "feeds"]);
   const common = { selection, home, type: table?.type, timeoutMs, batchSize, versions, sweeps };
   const hook = url === undefined ? undefined : webhook({ name, url, secret, bodyBytesMax }, refuse);
+  checkCorrectable(options, refuse);
   const bytesMax = hook ? bodyBytesMax - ENVELOPE_BYTES : HANDLER_BYTES_MAX;
   const own: Pick<FeedSink, "read" | "reserve" | "prune" | "deliver"> = hook
     ? {
@@ -96,6 +98,17 @@ function checkSink({ url, reserve, versions, prune, sweep }: AnyOptions, refuse:
     throw refuse("prune needs reserve, without which all positions are 0");
   if (sweep !== undefined && typeof sweep !== "boolean") throw refuse("sweep must be true or false");
   if (sweep === true && reserve === undefined) throw refuse("sweep needs reserve, without which all positions are 0");
+}
+
+/** Only the sink can ignore a late call, and only the sink knows the groups that a restore has removed. */
+function checkCorrectable(options: AnyOptions, refuse: (reason: string) => Error): void {
+  const { url, reserve, versions, prune, allowStale = false } = options;
+  if (typeof allowStale !== "boolean") throw refuse("allowStale must be true or false");
+  if (allowStale || (reserve !== undefined && (url ?? prune ?? versions) !== undefined)) return;
+  const needed = url === undefined ? "reserve, and prune or versions" : "reserve: true";
+  throw refuse(
+    `give ${needed}, or the sink keeps outdated data after a restore or a late call; if it keeps no copy, set allowStale: true`,
+  );
 }
 
 /** Returns the backlog and the failures of each feed of a node. Throws `CLOSED`. */

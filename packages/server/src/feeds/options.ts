@@ -8,7 +8,10 @@ export interface TableChange<Row, Key> extends FeedChange<Key> {
   readonly rows: readonly Row[];
 }
 
-/** The options of every feed. Give either `handle`, or `url` and `secret`. */
+/**
+ * The options of every feed. Give either `handle`, or `url` and `secret`. Unless `allowStale` is set, a feed needs `reserve`, and one
+ * with `handle` also needs `prune` or `versions`.
+ */
 export interface FeedOptions<Change> {
   /** Up to 64 letters, digits, `-` and `_`. Progress is stored under it, and a new name receives every group. */
   readonly name: string;
@@ -26,7 +29,8 @@ export interface FeedOptions<Change> {
   /**
    * Stores `position`, and returns the highest position that the sink was ever given: here, in a change or in a prune. A feed
    * continues above it, so positions rise across restores. It is called whenever a node begins to deliver, and once in a million
-   * changes. With `url`, `true` asks the receiver by the event `coppice.reserve`. Default: every position is 0.
+   * changes. With `url`, `true` asks the receiver by the event `coppice.reserve`. Required unless `allowStale` is set;
+   * without it, every position is 0.
    */
   readonly reserve?: true | ((position: number, signal: AbortSignal) => number | Promise<number>);
   /**
@@ -40,7 +44,7 @@ export interface FeedOptions<Change> {
    * called after a feed has sent all groups: at first unless there were none, after a restore that it has noticed, and after
    * `removeFeed`. Needs `reserve` and `handle`; a webhook with `reserve` gets the event `coppice.prune`.
    * `except` lists groups that exist, but whose changes the sink rejects. A sink with `sweep` must keep them.
-   * Default: groups that a restore has removed stay in the sink, unless `versions` returns them.
+   * Default: only `versions` removes groups that have vanished.
    */
   readonly prune?: (position: number, signal: AbortSignal, except?: readonly GroupId[]) => unknown;
   /**
@@ -48,6 +52,11 @@ export interface FeedOptions<Change> {
    * then sent again without removing its rows first. Needs `reserve`. Default false.
    */
   readonly sweep?: boolean;
+  /**
+   * Accepts that the sink keeps outdated data after a restore or a late call, so that the feed needs neither `reserve`, `prune` nor
+   * `versions`. It suits a sink that keeps no copy, such as one that sends notifications. Default false.
+   */
+  readonly allowStale?: boolean;
   /** How long one call or request may take, in milliseconds. Default 15 000. */
   readonly timeoutMs?: number;
   /** The most changes in one call, from 1 to 1 000. Default 100. */
