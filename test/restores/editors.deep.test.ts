@@ -167,3 +167,118 @@ test("neither an Automerge editor nor its room repeats a dropped change, and oth
   copy.change((doc) => void (doc.title = "written offline"));
   await expect.poll(() => replica.value(), SOON).toEqual({ title: "written offline" });
 });
+
+type Served = Awaited<ReturnType<typeof serve>>;
+
+async function recreate({ node }: Pick<Served, "node">, text: string): Promise<void> {
+  await node.delete("note");
+  using replica = await node.open("note", note, { recreate: true });
+  if (text !== "") await replica.mutate(({ doc }) => doc.getText("body").insert(0, text));
+}
+
+async function restoreNow({ node, backUp }: Served): Promise<void> {
+  const before = node.group("note")?.epoch ?? 0;
+  await (
+    await backUp()
+  )();
+  await expect.poll(() => node.group("note")?.epoch, SOON).toBeGreaterThan(before);
+  using replica = await node.open("note", note);
+  await replica.synced();
+}
+
+async function visit(url: string): Promise<void> {
+  const { provider } = edit(url);
+  await expect.poll(() => provider.synced, SOON).toBe(true);
+  provider.disconnect();
+}
+
+interface Way {
+  /** Before the editor gets its copy. */
+  before?(served: Served): Promise<void>;
+  /** While the editor is offline. */
+  meanwhile(served: Served): Promise<void>;
+  readonly leaves: string;
+}
+
+const WAYS: Record<string, Way> = {
+  "with text": { meanwhile: (served) => recreate(served, "new"), leaves: "new" },
+  "without text": {
+    async meanwhile({ node }) {
+      await node.delete("note");
+      await node.open("note", note, { recreate: true });
+    },
+    leaves: "",
+  },
+  "for the second time": { before: (s) => recreate(s, "x"), meanwhile: (s) => recreate(s, "new"), leaves: "new" },
+  "on another member": {
+    async meanwhile({ node, stage }) {
+      const other = await stage.start({ types, transport: stage.network.transport("other"), storage: newStorage() });
+      await other.connect("memory:/near");
+      await other.caughtUp();
+      await recreate({ node: other }, "new");
+      await expect.poll(() => node.group("note"), SOON).toMatchObject({ epoch: 3, events: 1 });
+    },
+    leaves: "new",
+  },
+  "twice after a restore": {
+    before: restoreNow,
+    meanwhile: (served) => recreate(served, "x").then(() => recreate(served, "new")),
+    leaves: "new",
+  },
+  "and then restored": {
+    async meanwhile(served) {
+      await recreate(served, "new");
+      await visit(served.url);
+      await restoreNow(served);
+    },
+    leaves: "new",
+  },
+};
+
+test.for(Object.entries(WAYS))("an offline Yjs editor does not refill a document created again %s", async ([, way]) => {
+  const served = await serve();
+  const { node, url } = served;
+  await (await node.open("note", note)).mutate(({ doc }) => doc.getText("body").insert(0, "first"));
+  await way.before?.(served);
+  const old = edit(url);
+  await expect.poll(() => old.provider.synced, SOON).toBe(true);
+  old.provider.disconnect();
+  old.text.insert(0, "secret");
+  await way.meanwhile(served);
+  const replica = await node.open("note", note);
+  const body = (): string => replica.value().body;
+  old.provider.connect();
+  await expect.poll(() => old.closes.includes("4410 GROUP_RESTORED") || body() !== way.leaves, SOON).toBe(true);
+  expect(body()).toBe(way.leaves);
+
+  const fresh = edit(url);
+  await expect.poll(() => fresh.provider.synced, SOON).toBe(true);
+  fresh.provider.disconnect();
+  fresh.text.insert(0, "offline ");
+  fresh.provider.connect();
+  await expect.poll(body, SOON).toBe(`offline ${way.leaves}`);
+});
+
+test("an offline Automerge editor does not refill a document that was created again, and other editors work", async () => {
+  const { node, url } = await serve();
+  const old = repoAt(url, "old");
+  const handle = old.repo.create({ title: "", secret: "deleted" });
+  const id = ["automerge", handle.documentId];
+  const former = await node.open(id, card);
+  await expect.poll(() => former.value(), SOON).toHaveProperty("secret");
+  old.adapter.isOver = true;
+  const offline = new Promise((resolve) => old.adapter.once("peer-disconnected", resolve));
+  old.adapter.socket?.close();
+  await offline;
+  await node.delete(id);
+  const replica = await node.open(id, card, { recreate: true });
+  await replica.mutate((document) => document.change((doc) => void (doc.title = "new")));
+  old.adapter.isOver = false;
+  old.adapter.connect("old" as PeerId);
+  await expect.poll(() => old.reasons.includes("GROUP_RESTORED") || "secret" in replica.value(), SOON).toBe(true);
+  expect(replica.value()).toEqual({ title: "new" });
+
+  const copy = await repoAt(url, "fresh").repo.find<{ title: string }>(handle.url);
+  copy.change((doc) => void (doc.title = "edited"));
+  await expect.poll(() => replica.value(), SOON).toEqual({ title: "edited" });
+});

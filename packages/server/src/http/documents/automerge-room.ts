@@ -27,7 +27,7 @@ export interface AutomergeClient {
   relay(message: EphemeralMessage): void;
   /** The document is gone. */
   gone(): void;
-  /** Its copy has changes from before a restore, or of too old a version. The room ignores it until it has discarded that copy. */
+  /** Its copy has changes from an earlier epoch, or of too old a version. The room ignores it until it has discarded that copy. */
   outdated(refusal: { readonly code: string; readonly message: string }): void;
   /** Charges the time of the running callback to its account. */
   work(): void;
@@ -74,7 +74,7 @@ export class AutomergeRoom {
   readonly #holds: (() => void)[] = [];
   #copy: Automerge.Doc<Content>;
   readonly #isGone: () => boolean;
-  /** Of a restored document; see `epoch-marks.ts`. */
+  /** Of a restored or re-created document; see `epoch-marks.ts`. */
   readonly #mark: Uint8Array | undefined;
   /** Its clients whose copies had nothing that the document lacks. They may also write at heads without the mark. */
   readonly #current = new WeakSet<AutomergeClient>();
@@ -87,9 +87,9 @@ export class AutomergeRoom {
     automerge: typeof Automerge,
     replica: Replica<Content, AutomergeMutator<Content>, AutomergeView<Content>>,
     counts: Map<string, number>,
-    restoredIn?: number,
+    markedEpoch?: number,
   ) {
-    const mark = restoredIn === undefined ? undefined : automergeMark(automerge, restoredIn);
+    const mark = markedEpoch === undefined ? undefined : automergeMark(automerge, markedEpoch);
     if (mark !== undefined && !replica.read(({ doc }) => automerge.hasHeads(doc, [automerge.decodeChange(mark).hash])))
       void replica.mutate((mutator) => void mutator.applyChanges([mark]));
     this.#mark = mark;

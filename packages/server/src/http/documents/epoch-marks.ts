@@ -1,15 +1,19 @@
 /**
- * The protocols of y-websocket and automerge-repo have no epochs, so an editor would upload what a restore has dropped. A
- * restored document therefore gets a mark: a change without content that depends only on the epoch, so every server may add
- * it. An editor's copy without the mark is from before the restore.
+ * The protocols of y-websocket and automerge-repo have no epochs, so an editor would upload what a restore or a deletion has
+ * dropped. A document in a later epoch than its first therefore gets a mark: a change without content that depends only on the
+ * epoch, so every server may add it. An editor's copy without the mark is from before that epoch.
  */
 import type * as Automerge from "@automerge/automerge";
 import type { Node } from "@coppice/replication";
 import { isRestoredEpoch } from "@coppice/replication/internal";
 import type { GroupId } from "@coppice/storage";
+import type * as Yjs from "yjs";
 import { ServerError } from "../../error.ts";
 import { type AnyReplica, type RouteContext, withDeadline } from "../groups/context.ts";
 import { wire } from "../../cursors/yjs-wire.ts";
+
+/** Templates use small numbers as their client ids of Yjs, so the marks of small epochs count down from the end. */
+const [SMALL_EPOCHS, CLIENTS] = [2 ** 12, 2 ** 32];
 
 /** The epoch of a group if a restore has started it. */
 export function restoredEpoch(node: Node, id: GroupId): number | undefined {
@@ -22,14 +26,15 @@ export function openForRoom<Room>(
   context: RouteContext,
   id: GroupId,
   typeName: string,
-  create: (replica: AnyReplica, restoredIn: number | undefined) => Room,
+  create: (replica: AnyReplica, markedEpoch: number | undefined) => Room,
 ): Promise<Room> {
   const { node, types, waitMsMax } = context;
   return withDeadline(context, waitMsMax, async (signal) => {
     const replica = await node.open(id, types.get(typeName), { signal });
     try {
       if (restoredEpoch(node, id) !== undefined) await replica.synced({ signal });
-      return create(replica, restoredEpoch(node, id));
+      const epoch = node.group(id)?.epoch ?? 1;
+      return create(replica, epoch > 1 ? epoch : undefined);
     } catch (error) {
       replica.close();
       throw error;
@@ -37,10 +42,23 @@ export function openForRoom<Room>(
   });
 }
 
-/** An update with one garbage-collected item, whose client id is the epoch. It shows only in the state vector. */
+/** The client id of an epoch's mark. */
+export function yjsMarkClient(epoch: number): number {
+  return epoch < SMALL_EPOCHS ? CLIENTS - epoch : epoch;
+}
+
+/** Whether a document was created after a deletion. A restored one shows that only by the mark that it had then. */
+export function wasRecreated(doc: Yjs.Doc, epoch: number): boolean {
+  return (
+    !isRestoredEpoch(epoch) ||
+    [...doc.store.clients.keys()].some((client) => client > CLIENTS - SMALL_EPOCHS && client < CLIENTS)
+  );
+}
+
+/** An update with one garbage-collected item. It shows only in the state vector. */
 export function yjsMark(epoch: number): Uint8Array {
   const [clients, structs, clock, collected, length, deletions] = [1, 1, 0, 0, 1, 0];
-  return wire(clients, structs, epoch, clock, collected, length, deletions);
+  return wire(clients, structs, yjsMarkClient(epoch), clock, collected, length, deletions);
 }
 
 /** An empty change without dependencies, whose actor is the epoch. */
@@ -66,6 +84,6 @@ export function followMark(
 
 export function outdatedCopy(): ServerError {
   const message =
-    "an editor's copy has edits from before the document was restored; discard it, and load the document again";
+    "an editor's copy has edits from before the document was restored or created again; discard it, and load the document again";
   return new ServerError("GROUP_RESTORED", message);
 }

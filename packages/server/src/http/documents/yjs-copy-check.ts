@@ -1,8 +1,8 @@
-// Keeps an editor out of the room of a restored document until its copy is known to have none of the dropped edits.
+// Keeps an editor out of the room of a restored or re-created document until its copy is known to have none of the dropped edits.
 import type * as Yjs from "yjs";
 import { ServerError } from "../../error.ts";
 import type { YjsLibrary } from "./libraries.ts";
-import { outdatedCopy, yjsMark } from "./epoch-marks.ts";
+import { outdatedCopy, yjsMark, yjsMarkClient } from "./epoch-marks.ts";
 import {
   MESSAGE_AWARENESS,
   MESSAGE_SYNC,
@@ -17,7 +17,7 @@ export interface CopyCheckEnvironment {
   readonly yjs: YjsLibrary;
   readonly doc: Yjs.Doc;
   readonly epoch: number;
-  /** Whether the restore may have emptied the document. A former copy then shares no content with it. */
+  /** Whether a deletion or a restore may have emptied the document. A former copy then shares no content with it. */
   readonly mayBeEmptied: boolean;
   send(message: Uint8Array): void;
   /** Lets the editor into the room, which asks it for all that the document lacks. */
@@ -34,7 +34,8 @@ export class YjsCopyCheck {
   readonly #environment: CopyCheckEnvironment;
   /** `marking`: the mark is on its way. Edits wait for the editor's next answer, or a broken link would leave it outdated. */
   #phase: "new" | "asked" | "marking" | "passed" = "new";
-  #sharesContent = false;
+  /** Whether the copy was synced before: it shares content with the document, or has the mark of another epoch. */
+  #hasPast = false;
   /** The latest of the editor's messages that it does not repeat. */
   #question: Uint8Array | undefined;
   #awareness: Uint8Array | undefined;
@@ -62,14 +63,14 @@ export class YjsCopyCheck {
   #examine(step: number, bytes: Uint8Array): void {
     const environment = this.#environment;
     const { yjs, doc, epoch } = environment;
-    const clients = this.#clientsIn(step, bytes);
-    if (clients.includes(epoch)) return this.#admit("passed");
-    this.#sharesContent ||= clients.some((client) => doc.store.clients.has(client));
+    const { clients, hasMark } = this.#summaryOf(step, bytes);
+    if (clients.includes(yjsMarkClient(epoch))) return this.#admit("passed");
+    this.#hasPast ||= hasMark || clients.some((client) => doc.store.clients.has(client));
     if (this.#phase === "new") {
       this.#phase = "asked";
       environment.send(wire(MESSAGE_SYNC, SYNC_STEP_1, yjs.encodeStateVector(doc)));
     } else if (step === SYNC_STEP_2) {
-      if ((this.#sharesContent || environment.mayBeEmptied) && this.#wouldChange(bytes)) throw outdatedCopy();
+      if ((this.#hasPast || environment.mayBeEmptied) && this.#wouldChange(bytes)) throw outdatedCopy();
       environment.send(wire(MESSAGE_SYNC, SYNC_UPDATE, yjsMark(epoch)));
       this.#admit("marking");
     }
@@ -85,11 +86,13 @@ export class YjsCopyCheck {
   }
 
   /** Updates count too, because an editor may load its stored copy after it has sent its state vector. */
-  #clientsIn(step: number, bytes: Uint8Array): number[] {
+  #summaryOf(step: number, bytes: Uint8Array): { readonly clients: number[]; readonly hasMark: boolean } {
     const { yjs } = this.#environment;
     try {
-      if (step === SYNC_STEP_1) return [...yjs.decodeStateVector(bytes).keys()];
-      return yjs.decodeUpdate(bytes).structs.map(({ id }) => id.client);
+      if (step === SYNC_STEP_1) return { clients: [...yjs.decodeStateVector(bytes).keys()], hasMark: false };
+      const { structs } = yjs.decodeUpdate(bytes);
+      const hasMark = structs.some((struct) => struct instanceof yjs.GC && struct.id.clock === 0);
+      return { clients: structs.map(({ id }) => id.client), hasMark };
     } catch (cause) {
       throw new ServerError("INVALID_REQUEST", "not a sync message of Yjs", { cause });
     }

@@ -85,6 +85,6 @@ async function openRoom(
     context,
     id,
     AUTOMERGE_TYPE,
-    (replica, restoredIn) => new AutomergeRoom(automerge, replica as Document, counts, restoredIn),
+    (replica, markedEpoch) => new AutomergeRoom(automerge, replica as Document, counts, markedEpoch),
   );
 }
