@@ -1,9 +1,20 @@
 import { describe, expect, it } from "vitest";
+import { seeds } from "../../../../scripts/seeds.mjs";
+import { createActor } from "../actor.ts";
+import { CLOCK_EPOCH_MS } from "../clock.ts";
 import { expectGolden, toHex } from "../golden.test-support.ts";
 import { endPosition, isPosition, positionBetween } from "../kernel/position.ts";
 import { type Note, aliveNotes } from "../oracle.test-support.ts";
 import { crdtSuite } from "../laws.test-support.ts";
-import { Random, type TestEvent, assertConvergent, createReplicas, randomHistory, syncAll } from "../testing/index.ts";
+import {
+  Random,
+  type TestEvent,
+  TestReplica,
+  assertConvergent,
+  createReplicas,
+  randomHistory,
+  syncAll,
+} from "../testing/index.ts";
 import { type TreeMutator, type TreeNode, tree } from "./tree.ts";
 
 const IDS = ["a", "b", "c"];
@@ -118,7 +129,51 @@ it("histories in which placements are passed over read as the oracle says", { ta
   expect(passedOver).toBeGreaterThan(50);
 });
 
+/** Replicas whose clocks stand still, so that concurrent appends share a position. */
+function inStep(count: number) {
+  return Array.from({ length: count }, (_, index) => {
+    const node = new Uint8Array(8).fill(index + 1);
+    return new TestReplica(tree<number>(), createActor(node, node), () => CLOCK_EPOCH_MS + 1e9);
+  });
+}
+
 describe("the order of a tree", () => {
+  it("has a created or moved node where the caller has asked, also between siblings with one position", () => {
+    for (const seed of seeds(100)) {
+      const [random, replicas] = [new Random(seed), inStep(3)];
+      for (let step = 0; step < 40; step++) {
+        const replica = step < 6 ? replicas[step % 3] : random.pick(replicas);
+        const order = replica?.value().map(({ id }) => id) ?? [];
+        const isMove = step >= 6 && order.length > 0 && random.chance(0.4);
+        const id = isMove ? random.pick(order) : `${random.below(100)}-${step}`;
+        const others = order.filter((other) => other !== id);
+        const index = step < 6 || random.chance(0.3) ? others.length : random.below(others.length + 1);
+        replica?.mutate((nodes) =>
+          isMove ? nodes.move(id, undefined, others[index]) : nodes.create(id, 1, undefined, others[index]),
+        );
+        expect(
+          replica?.value().map((node) => node.id),
+          `seed ${seed}`,
+        ).toEqual(others.toSpliced(index, 0, id));
+        if (step === 5 || (step > 5 && random.chance(0.2))) syncAll(replicas);
+      }
+      syncAll(replicas);
+      assertConvergent(replicas);
+    }
+  });
+
+  it("makes room where positions have reached their greatest length", { tags: "deep" }, () => {
+    const [a] = inStep(1);
+    const order = ["first", "last"];
+    a?.mutate((nodes) => nodes.fromJSON(order.map((id) => ({ id, value: 0 }))));
+    for (let step = 0; step < 2000; step++) {
+      const index = order.length >> 1;
+      a?.mutate((nodes) => nodes.create(`${step}`, 0, undefined, order[index]));
+      order.splice(index, 0, `${step}`);
+    }
+    expect(a?.value().map(({ id }) => id)).toEqual(order);
+  });
+
   it("is that of the placements, and `before` puts a node anywhere", () => {
     const [a] = createReplicas(tree<number>(), 1);
     a?.mutate((nodes) => {

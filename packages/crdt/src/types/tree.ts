@@ -121,10 +121,10 @@ class TreeCursor<T> implements TreeMutator<T> {
     const transaction = this.#cursor.begin();
     if (id === TOP || this.has(id)) throw new RangeError(`the id ${JSON.stringify(id)} is taken`);
     this.#assertNode(parent);
-    const position = before === undefined ? undefined : positionBefore(this.#places(), parent, before, id);
+    const gap = before === undefined ? undefined : gapBefore(this.#places(), parent, before, id);
     // The value first: it may be refused.
     writeChildRegister(this.#node(id), VALUE, KIND_LWW, value);
-    this.#place(transaction, id, parent, TOP, position);
+    this.#place(transaction, id, parent, TOP, gap);
   }
 
   set(id: string, value: T): void {
@@ -141,8 +141,8 @@ class TreeCursor<T> implements TreeMutator<T> {
     for (let at: string | undefined = parent; at !== undefined && at !== TOP; at = found.get(at)?.parent) {
       if (at === id) throw new RangeError(`the node ${JSON.stringify(id)} cannot move under itself`);
     }
-    const position = before === undefined ? undefined : positionBefore(found, parent, before, id);
-    this.#place(transaction, id, parent, found.get(id)?.parent ?? TOP, position);
+    const gap = before === undefined ? undefined : gapBefore(found, parent, before, id);
+    this.#place(transaction, id, parent, found.get(id)?.parent ?? TOP, gap);
   }
 
   delete(id: string): boolean {
@@ -172,12 +172,26 @@ class TreeCursor<T> implements TreeMutator<T> {
     return places(mapAt(this.#cursor));
   }
 
-  /** Writes a placement: between siblings, or at the end by the event's time and the node's number in the event. */
-  #place(transaction: Transaction, id: string, parent: string, from: string, between?: Between): void {
-    const index = this.#cursor.open.nextPlace();
-    const { actor, seq } = transaction;
-    const position = between && positionBetween(between.previous, between.next, `${actor} ${seq} ${index}`);
-    writeChildRegister(this.#node(id), PARENT, KIND_LWW, [parent, from, position ?? index]);
+  /**
+   * Writes a placement: in a gap, or at the end by the event's time and the node's number in the event. Concurrent insertions can leave
+   * a gap without room. The siblings behind it then get new positions too, as few as necessary.
+   */
+  #place(transaction: Transaction, id: string, parent: string, from: string, gap?: Gap): void {
+    const { open } = this.#cursor;
+    const index = open.nextPlace();
+    const positions = gap && positionsIn(gap, `${transaction.actor} ${transaction.seq} ${index}`);
+    writeChildRegister(this.#node(id), PARENT, KIND_LWW, [parent, from, positions?.[0] ?? index]);
+    const shifted = gap?.behind.slice(0, positions && positions.length - 1) ?? [];
+    for (const [at, [sibling]] of shifted.entries())
+      writeChildRegister(this.#node(sibling), PARENT, KIND_LWW, [
+        parent,
+        parent,
+        positions?.[at + 1] ?? open.nextPlace(),
+      ]);
+    // A new placement can let a move take effect that a cycle had undone.
+    const found = shifted.length > 0 ? this.#places() : undefined;
+    if (found && shifted.some(([sibling]) => found.get(sibling)?.parent !== parent))
+      throw new RangeError(`no position fits before ${JSON.stringify(shifted[0]?.[0])}: move that node first`);
   }
 
   #node(id: string): Cursor {
@@ -211,19 +225,29 @@ function valueOf(node: MapStore | undefined): Value | undefined {
   return reveal(register?.value);
 }
 
-/** The positions between which a node goes. */
-interface Between {
+/** Where a node goes: behind a position, and before these siblings. */
+interface Gap {
   readonly previous: string;
-  readonly next: string;
+  readonly behind: readonly (readonly [string, Place])[];
 }
 
-function positionBefore(found: ReadonlyMap<string, Place>, parent: string, before: string, id: string): Between {
+function gapBefore(found: ReadonlyMap<string, Place>, parent: string, before: string, id: string): Gap {
   const siblings = childrenOf(found, parent).filter(([sibling]) => sibling !== id);
   const index = siblings.findIndex(([sibling]) => sibling === before);
-  const next = siblings[index]?.[1];
-  if (next === undefined) throw new RangeError(`${JSON.stringify(before)} is not a child of ${JSON.stringify(parent)}`);
+  if (index < 0) throw new RangeError(`${JSON.stringify(before)} is not a child of ${JSON.stringify(parent)}`);
   const previous = siblings[index - 1]?.[1];
-  return { previous: previous === undefined ? "" : positionText(previous), next: positionText(next) };
+  return { previous: previous === undefined ? "" : positionText(previous), behind: siblings.slice(index) };
+}
+
+/** The positions of a node and of the siblings that must make room for it. Undefined if all of them must go to the end. */
+function positionsIn({ previous, behind }: Gap, salt: string): string[] | undefined {
+  for (const [shifted, [, place]] of behind.entries()) {
+    const [next, positions] = [positionText(place), [] as string[]];
+    while (positions.length <= shifted && positions.at(-1) !== next)
+      positions.push(positionBetween(positions.at(-1) ?? previous, next, salt));
+    if (positions.at(-1) !== next) return positions;
+  }
+  return undefined;
 }
 
 /** The children of a node, in order. */
