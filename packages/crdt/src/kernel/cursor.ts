@@ -17,6 +17,9 @@ import {
   inChain,
 } from "./store.ts";
 
+/** Throws if a write at or below a cursor is not allowed. */
+export type Guard = (cursor: Cursor) => void;
+
 /**
  * A place in a state, whether or not something is there now: the root, or the child of a kind under a key. It looks
  * its store up each time, so it stays right when the store is removed and made again.
@@ -29,6 +32,10 @@ export class Cursor {
   declare readonly key: string;
   declare readonly kind: number;
   declare readonly recorder: Recorder | undefined;
+  /** Runs before each operation here or below. Undo and rebase, which repeat earlier writes, use cursors without one. */
+  guard: Guard | undefined = undefined;
+  /** Whether a key below may get a value of a second type. */
+  mixesTypes: (() => boolean) | undefined = undefined;
   readonly #depth: number;
 
   constructor(
@@ -50,9 +57,11 @@ export class Cursor {
   }
 
   /** The cursor of a child. Throws `TypeError` for a key that is no string and `LIMIT_EXCEEDED` past the depth limit. */
-  child(key: string, kind: number): Cursor {
+  child(key: string, kind: number, guard?: Guard): Cursor {
     this.assertChild(key);
-    return new Cursor(this.state, this.transaction, kind, this, key, this.recorder);
+    const child = new Cursor(this.state, this.transaction, kind, this, key, this.recorder);
+    child.guard = guard;
+    return child;
   }
 
   /** Throws as `child` does. */
@@ -82,13 +91,20 @@ export class Cursor {
     return store;
   }
 
-  /** Begins an operation. Throws `TypeError` where nothing may be written. */
+  /** Begins an operation. Throws `TypeError` where nothing may be written, and what a guard throws. */
   begin(): Transaction {
     const transaction = this.transaction;
     if (transaction === undefined) throw new TypeError("this is a read-only view: write inside mutate()");
+    this.#runGuards();
     transaction.begin();
     this.open.startOperation(transaction.serial);
     return transaction;
+  }
+
+  #runGuards(): void {
+    if (this.parent === undefined) return;
+    this.parent.#runGuards();
+    this.guard?.(this);
   }
 
   /** Notes the top-level key under which something changed. */

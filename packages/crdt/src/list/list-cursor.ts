@@ -1,5 +1,5 @@
 // Reads and changes a list by index, whatever its elements are.
-import type { Cursor } from "../kernel/cursor.ts";
+import type { Cursor, Guard } from "../kernel/cursor.ts";
 import { KIND_BODY, KIND_LWW } from "../kernel/kinds.ts";
 import { liveChild, mapAt } from "../kernel/map-view.ts";
 import { writeChildRegister } from "../kernel/register.ts";
@@ -65,8 +65,8 @@ export class ListCursor<Element, ElementMutator, Data> implements ListMutator<El
   protected readonly body: Cursor;
   readonly #elements: Elements<Element, ElementMutator, Data>;
 
-  constructor(cursor: Cursor, elements: Elements<Element, ElementMutator, Data>) {
-    this.body = cursor.child(LIST, KIND_BODY);
+  constructor(cursor: Cursor, elements: Elements<Element, ElementMutator, Data>, guard?: Guard) {
+    this.body = cursor.child(LIST, KIND_BODY, guard);
     this.#elements = elements;
   }
 

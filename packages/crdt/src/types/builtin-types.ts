@@ -1,7 +1,7 @@
 import { boundedCounter } from "./bounded-counter.ts";
-import { cappedBody, cappedCounter } from "./capped-counter.ts";
+import { cappedCounter } from "./capped-counter.ts";
+import { cappedBody } from "./capped-format.ts";
 import { inColumns } from "../columns/in-columns.ts";
-import { CrdtError } from "../error.ts";
 import { dwFlag, ewFlag } from "./flag.ts";
 import { gCounter } from "./g-counter.ts";
 import { gSet } from "./g-set.ts";
@@ -27,8 +27,8 @@ import { sealedLog } from "../sealed/sealed-log.ts";
 import { tree } from "./tree.ts";
 import { twoPSet } from "./two-p-set.ts";
 import type { AnyCrdtType } from "../type.ts";
-import { isEqualValue } from "../value-equality.ts";
 import { kernelType } from "./on-kernel.ts";
+import { heldInElement, shownOf, typeConflict } from "./type-conflict.ts";
 
 /** Reads a map whose children's types are not declared here. */
 export interface DynamicMapView {
@@ -83,15 +83,6 @@ class DynamicMapCursor implements DynamicMapMutator {
   }
 }
 
-function shownOf(first: Store | undefined, exceptKind?: number): Store | undefined {
-  let chosen: Store | undefined;
-  for (let store = first; store !== undefined; store = store.sibling) {
-    if (store.kind === exceptKind) continue;
-    if (isAlive(store) && (chosen === undefined || store.kind < chosen.kind)) chosen = store;
-  }
-  return chosen;
-}
-
 function typeOf(store: Store): AnyNestableType | undefined {
   if (store.kind === KIND_MAP) {
     if (listBody(store) !== undefined) return dynamicList;
@@ -109,10 +100,7 @@ function checkType(shown: Store | undefined, type: AnyNestableType, key: string 
   const held = shown && typeOf(shown);
   // Lists and capped counters are stored as maps. All other maps read alike.
   const wanted = [dynamicList, cappedCounter].find(({ name }) => name === type.name) ?? BY_KIND.get(type.nesting.kind);
-  if (held === undefined || held === wanted) return;
-  const name = held === dynamicOrMap ? "a map" : `of type ${held.name}`;
-  const message = `the value at ${JSON.stringify(key)} is ${name}, not ${type.name}; use its own type, or delete it first`;
-  throw new CrdtError("TYPE_CONFLICT", message);
+  if (shown !== undefined && held !== undefined && held !== wanted) throw typeConflict(key, shown, type.name);
 }
 
 function readChain(first: Store | undefined, exceptKind?: number): unknown {
@@ -163,17 +151,11 @@ const dynamicElements: Elements<unknown, unknown, unknown> = {
   bind: (body, id) => lwwRegister().nesting.bind(body.child(id, KIND_LWW)),
 };
 
-function isBlank(value: unknown): boolean {
-  return !value || isEqualValue(value, {}) || isEqualValue(value, []);
-}
-
 class DynamicListCursor extends ListCursor<unknown, unknown, unknown> {
   override at(index: number, type?: AnyNestableType): unknown {
     if (type === undefined) return super.at(index);
     const id = this.idAt(index);
-    const first = mapAt(this.body)?.children.get(id);
-    // An empty inserted value only holds the place for what is written in the element.
-    checkType(shownOf(first, KIND_LWW) ?? (isBlank(readChain(first)) ? undefined : shownOf(first)), type, index);
+    checkType(heldInElement(mapAt(this.body), id), type, index);
     return type.nesting.bind(this.body.child(id, type.nesting.kind));
   }
 }

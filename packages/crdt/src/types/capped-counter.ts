@@ -12,13 +12,14 @@ import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_BODY, KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
 import { writeChildRegister } from "../kernel/register.ts";
-import type { MapStore, Store } from "../kernel/store.ts";
+import type { MapStore } from "../kernel/store.ts";
 import { uniqueId } from "../kernel/unique-id.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
 import { BoundedCounterCursor, checkAmount, readBounded } from "./bounded-counter.ts";
-import { CAPPED, LIMIT } from "./capped-format.ts";
+import { CAPPED, LIMIT, cappedBody } from "./capped-format.ts";
 import { readRegister } from "./lww-register.ts";
 import { kernelType } from "./on-kernel.ts";
+import { guardBody } from "./type-conflict.ts";
 
 /** Reads a counter with an upper bound. */
 export interface CappedCounterView {
@@ -53,11 +54,6 @@ export interface Grant {
   readonly left: number;
 }
 
-/** The body of a map that is a capped counter. */
-export function cappedBody(map: Store | undefined): MapStore | undefined {
-  return liveChild(map as MapStore | undefined, CAPPED, KIND_BODY) as MapStore | undefined;
-}
-
 /** Undefined for what concurrent changes have left of a removed grant. */
 export function readGrant(map: MapStore): Grant | undefined {
   const limit = readRegister(liveChild(map, LIMIT, KIND_LWW));
@@ -83,7 +79,7 @@ class CappedCounterCursor implements CappedCounterMutator {
   readonly #body: Cursor;
 
   constructor(cursor: Cursor) {
-    this.#body = cursor.child(CAPPED, KIND_BODY);
+    this.#body = cursor.child(CAPPED, KIND_BODY, guardBody);
   }
 
   get(): number {

@@ -14,6 +14,7 @@ import type { Value } from "../value.ts";
 import { isEqualValue } from "../value-equality.ts";
 import { isPlainObject } from "../realm.ts";
 import { kernelType } from "./on-kernel.ts";
+import { checkKey, guardElement } from "./type-conflict.ts";
 
 /** Plain data as a tree of maps: each object is a map, everything else a value. */
 export type JsonMapValue = { readonly [key: string]: Value };
@@ -94,7 +95,7 @@ class JsonMapCursor implements JsonMapMutator {
 
   list(path: JsonPath): JsonList {
     const [place, key] = this.#split(path);
-    const cursor = place.child(key, KIND_MAP);
+    const cursor = place.child(key, KIND_MAP, guardStep);
     if (listBody(cursor.find()) === undefined) {
       const isBelowValue = (_: string, depth: number): boolean => depth > 0 && this.#isValue(path.slice(0, depth));
       if (this.has(path) || path.some(isBelowValue)) {
@@ -137,8 +138,13 @@ class JsonMapCursor implements JsonMapMutator {
     if (!Array.isArray(path)) throw new TypeError('a path is a list of keys, such as ["user", "name"]');
     const key: unknown = path.at(-1);
     if (typeof key !== "string") throw new TypeError("a path has at least one key, and only strings");
-    return [path.slice(0, -1).reduce((cursor, step) => cursor.child(step, KIND_MAP), this.#cursor), key];
+    return [path.slice(0, -1).reduce((cursor, step) => cursor.child(step, KIND_MAP, guardStep), this.#cursor), key];
   }
+}
+
+/** An object and a value replace each other. Any other type is hidden from this one, so its writer cannot mean to replace it. */
+function guardStep({ parent, key }: Cursor): void {
+  checkKey(parent as Cursor, key, KIND_MAP, KIND_LWW);
 }
 
 function isRecord(data: unknown): data is JsonMapValue {
@@ -152,6 +158,7 @@ function checkRecord(data: unknown): void {
 
 /** Writes data under a key, where something else may stand. */
 function put(place: Cursor, key: string, data: Value): void {
+  checkKey(place, key, isRecord(data) ? KIND_MAP : KIND_LWW, isRecord(data) ? KIND_LWW : KIND_MAP);
   const map = place.find() as MapStore | undefined;
   if (!isRecord(data)) {
     if (liveChild(map, key, KIND_MAP) !== undefined) removeKey(place, key);
@@ -217,7 +224,7 @@ const jsonElements: Elements<Value, JsonMapMutator, Value> = {
   },
   bind(body, id) {
     const map = body.find() as MapStore;
-    const cursor = new JsonMapCursor(body.child(id, KIND_MAP));
+    const cursor = new JsonMapCursor(body.child(id, KIND_MAP, guardElement));
     if (liveChild(map, id, KIND_MAP) !== undefined) return cursor;
     const value = readAt(map, id);
     if (!isRecord(value)) throw new TypeError("this element is not an object: replace it with set(index, value)");

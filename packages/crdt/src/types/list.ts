@@ -19,6 +19,7 @@ import type { Storable, Value } from "../value.ts";
 import { type LwwRegisterMutator, lwwRegister } from "./lww-register.ts";
 import { fromJSON } from "./plain-data.ts";
 import { kernelType } from "./on-kernel.ts";
+import { guardBody, guardElement } from "./type-conflict.ts";
 
 /** The result of {@link list}. */
 export type List<Element, ElementMutator, Data = Element> = NestableType<
@@ -43,9 +44,10 @@ function elementsOf(type: AnyNestableType): Elements<unknown, unknown, unknown> 
   const blank: unknown = type.name === "struct" ? {} : nesting.read(undefined);
   return {
     read: (body, id): unknown => nesting.read(inChain(body.children.get(id), kind)),
-    bind: (body, id): unknown => nesting.bind(body.child(id, kind)),
+    bind: (body, id): unknown => nesting.bind(body.child(id, kind, guardElement)),
     write(body, id, data) {
-      const mutator = this.bind(body, id);
+      // The element is new, or is being replaced.
+      const mutator: unknown = nesting.bind(body.child(id, kind));
       if (kind === KIND_LWW) return (mutator as LwwRegisterMutator<unknown>).set(data);
       fromJSON(type, mutator, data);
       writeChildRegister(body, id, KIND_LWW, blank);
@@ -72,7 +74,7 @@ export function list(element: AnyNestableType = lwwRegister()): AnyNestableType 
     "list",
     {
       kind: KIND_MAP,
-      bind: (cursor) => new ListCursor(cursor, elements),
+      bind: (cursor) => new ListCursor(cursor, elements, guardBody),
       read: (store) => readList(listBody(store), elements),
     },
     LIST_OPERATIONS,

@@ -8,6 +8,7 @@ import type { MapStore, Store } from "../kernel/store.ts";
 import { readRegister } from "./lww-register.ts";
 import type { Storable, Value } from "../value.ts";
 import { kernelType } from "./on-kernel.ts";
+import { checkKey } from "./type-conflict.ts";
 
 /** Reads a map of values. Keys come in no particular order. */
 export interface LwwMapView<T> {
@@ -65,6 +66,8 @@ class LwwMapCursor<T> implements LwwMapMutator<T> {
   }
 
   set(key: string, value: T): void {
+    // Only a nested one shares its store with other kinds of maps.
+    if (this.#cursor.parent !== undefined) checkKey(this.#cursor, key, KIND_LWW);
     writeChildRegister(this.#cursor, key, KIND_LWW, value);
   }
 

@@ -14,6 +14,7 @@ import type { MapStore, Store } from "../kernel/store.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
 import type { ValueOf } from "../type.ts";
 import { kernelType } from "./on-kernel.ts";
+import { guardChild } from "./type-conflict.ts";
 
 /** Reads an observed-remove map. Keys come in no particular order. */
 export interface OrMapView<ChildValue> {
@@ -30,7 +31,7 @@ export interface OrMapView<ChildValue> {
 
 /** Changes an observed-remove map. */
 export interface OrMapMutator<ChildValue, ChildMutator> extends OrMapView<ChildValue> {
-  /** Returns the mutator of a key's child. The first write to it creates the key. */
+  /** Returns the mutator of a key's child. The first write to it creates the key, or throws `TYPE_CONFLICT` if that has another type. */
   at(key: string): ChildMutator;
   /** Removes everything known under a key, of any type, and returns whether there was anything. */
   delete(key: string): boolean;
@@ -52,7 +53,7 @@ class OrMapCursor<ChildValue, ChildMutator> implements OrMapMutator<ChildValue, 
   }
 
   at(key: string): ChildMutator {
-    return this.#nesting.bind(this.#cursor.child(key, this.#nesting.kind));
+    return this.#nesting.bind(this.#cursor.child(key, this.#nesting.kind, guardChild));
   }
 
   get(key: string): ChildValue | undefined {

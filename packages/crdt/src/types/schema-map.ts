@@ -148,7 +148,11 @@ export function schemaMap<const Fields extends SchemaFields, Previous extends An
   const bindStamping = (cursor: Cursor): SchemaMapMutator<Fields> => {
     const { state, transaction, kind, parent, key, recorder } = cursor;
     const stamping = transaction && new StampingTransaction(transaction, () => writeStamp(cursor, own));
-    const bound = nesting.bind(new Cursor(state, stamping, kind, parent, key, recorder)) as SchemaMapMutator<Fields>;
+    const place = new Cursor(state, stamping, kind, parent, key, recorder);
+    place.guard = cursor.guard;
+    // A new version may change the type of a field, and the versions then write side by side.
+    place.mixesTypes = () => Math.max(own.version, readStamp(mapAt(cursor)).version) > 1;
+    const bound = nesting.bind(place) as SchemaMapMutator<Fields>;
     cursors.set(bound, cursor);
     return bound;
   };

@@ -12,6 +12,7 @@ import { type MapStore, type Store, inChain } from "../kernel/store.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
 import type { ValueOf } from "../type.ts";
 import { kernelType } from "./on-kernel.ts";
+import { guardChild } from "./type-conflict.ts";
 
 /** The declared fields of a struct. */
 export interface StructFields {
@@ -41,7 +42,7 @@ function bindFields(fields: readonly (readonly [string, AnyNestableType])[], cur
     let mutator: unknown;
     Object.defineProperty(bound, field, {
       enumerable: true,
-      get: () => (mutator ??= nesting.bind(cursor.child(field, nesting.kind))),
+      get: () => (mutator ??= nesting.bind(cursor.child(field, nesting.kind, guardChild))),
     });
   }
   return Object.freeze(bound);
@@ -55,8 +56,8 @@ function readField(map: MapStore | undefined, field: string, type: AnyNestableTy
  * Returns the type of a record of CRDTs under fixed names. Fields that only a newer program declares are stored and
  * replicated, but not shown.
  *
- * @param fields a nestable type for each field; anything else causes a `TypeError`. A field whose type changes starts
- *   empty
+ * @param fields a nestable type for each field; anything else causes a `TypeError`. A write to a field that has a
+ *   value of another type throws `TYPE_CONFLICT`
  */
 export function struct<const Fields extends StructFields>(
   fields: Fields,
