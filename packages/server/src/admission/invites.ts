@@ -21,18 +21,24 @@ export interface InviteRequest {
 export class Invites {
   readonly #store: AdmissionStore;
   readonly #node: Node;
+  readonly #expectOthers: () => Promise<void>;
   readonly #domains: readonly string[] | undefined;
   readonly #networkKey: string | undefined;
 
-  /** @param domains those that the node replicates; undefined for all */
+  /**
+   * @param expectOthers is awaited before an invite is made
+   * @param domains those that the node replicates; undefined for all
+   */
   constructor(
     store: AdmissionStore,
     node: Node,
+    expectOthers: () => Promise<void>,
     domains: readonly string[] | undefined,
     networkKey: string | undefined,
   ) {
     this.#store = store;
     this.#node = node;
+    this.#expectOthers = expectOthers;
     this.#domains = domains;
     this.#networkKey = networkKey;
   }
@@ -44,6 +50,7 @@ export class Invites {
     if (addresses.length === 0)
       throw invalid("this node does not listen, so no peer could join: start it with --listen");
     if (label.length > NAME_LENGTH_MAX) throw invalid(`a label has at most ${NAME_LENGTH_MAX} characters`);
+    await this.#expectOthers();
     const expiresAt = Date.now() + expiresInSeconds * 1000;
     const { info, code } = await this.#store.invite(label, expiresAt).catch((error: unknown) => {
       throw error instanceof ReplicationError && error.code === "LIMIT_EXCEEDED" ? invalid(error.message) : error;

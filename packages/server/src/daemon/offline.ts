@@ -45,6 +45,7 @@ import {
   targetsOf,
 } from "./layout.ts";
 import { missingStorage, otherEngine } from "./placement-errors.ts";
+import { endSolitude } from "./solitude.ts";
 import { UNKNOWN_SCHEME, storedLayout } from "./stored-layout.ts";
 import { availableTypes } from "./types.ts";
 import { isUnused } from "./unused-domains.ts";
@@ -242,6 +243,8 @@ export async function importDirectory(
   const storage =
     uri === undefined ? await openToWrite(data, fresh) : await openDirectory(data, await layoutOfUri(data, uri));
   try {
+    // The groups may be those of a cluster.
+    if (uri === undefined || (await readLayout(data)) !== undefined) await endSolitude(data);
     const { overwrite = false, renew = false, ...rest } = options;
     const replacing = overwrite ? { overwrite: { digest: digestOf } } : {};
     const renewing = renew ? { renew: { digest: digestOf } } : {};

@@ -207,7 +207,7 @@ export const SETTINGS: readonly Setting[] = [
     name: "soleMember",
     kind: "flag",
     option: "--sole-member",
-    description: "declare that this server has no other members, so that clients can rebase every write",
+    description: "declare that this server has no other members, also after a restore or an unused invite",
     fallback: false,
   },
   {

@@ -49,6 +49,8 @@ export interface MembersOptions {
   readonly configured: readonly string[];
   /** @internal Undefined if the node takes no cluster tokens. */
   readonly tokenExchange?: TokenExchange | undefined;
+  /** @internal Is awaited before a peer is added or dialled. */
+  readonly expectOthers: () => Promise<void>;
 }
 
 /** Follows who the members are and which of them this node reaches, until it is disposed. */
@@ -190,6 +192,11 @@ export class Members implements AsyncDisposable {
     ];
   }
 
+  /** @internal */
+  expectOthers(): Promise<void> {
+    return this.#options.expectOthers();
+  }
+
   /** Admits a peer, given by its id or its address, here and wherever introductions are taken. Throws `INVALID_REQUEST`. */
   async add(given: string, name: string | undefined): Promise<string> {
     const peer = peerIdOf(given);
@@ -200,6 +207,7 @@ export class Members implements AsyncDisposable {
     }
     if (peer === this.#node.id) throw invalid("that is this node, which is a member already");
     if (name !== undefined) this.#checkName(peer, name);
+    await this.expectOthers();
     await this.#options.admission.add(peer, name);
     this.#internals.membership.standings?.expect(peer);
     this.#update();

@@ -9,7 +9,7 @@ import type { SideText } from "../backend.ts";
 import { StorageError } from "../error.ts";
 import { prepareHandover } from "./file-owner.ts";
 import { LogDirectory } from "./level-logs/log-directory.ts";
-import { makePrivateDirectory, unlessMissing, writePrivate } from "./private-file.ts";
+import { identityOf, makePrivateDirectory, unlessMissing, writePrivate } from "./private-file.ts";
 import { readWhole } from "./read-errors.ts";
 
 export {
@@ -214,12 +214,6 @@ export function sideText(location: string, name: string): SideText | undefined {
       return { former, own: await identityOf(mark) };
     },
   };
-}
-
-/** File systems reuse inode numbers. Unlike the time of the last change, that of the creation survives `chown`. */
-async function identityOf(path: string): Promise<string> {
-  const { ino, birthtimeNs } = await stat(path, { bigint: true });
-  return `${ino}.${birthtimeNs}`;
 }
 
 /** Whether something may be stored at a location. */

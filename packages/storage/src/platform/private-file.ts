@@ -54,6 +54,15 @@ export async function writePrivate(path: string, content: string | Uint8Array): 
   await syncDirectory(dirname(path));
 }
 
+/**
+ * Tells a file from its copies. File systems reuse inode numbers. Unlike the time of the last change, that of the creation survives
+ * `chown`.
+ */
+export async function identityOf(path: string): Promise<string> {
+  const { ino, birthtimeNs } = await stat(path, { bigint: true });
+  return `${ino}.${birthtimeNs}`;
+}
+
 /** What file systems answer that have no hard links, and Android. */
 const NO_LINKS: readonly unknown[] = ["EPERM", "EACCES", "EISDIR", "EINVAL", "ENOTSUP", "ENOSYS", "EXDEV"];
 

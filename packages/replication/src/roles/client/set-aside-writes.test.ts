@@ -8,6 +8,7 @@ import { checkEntries } from "../../clients/access/checks.ts";
 import { type BaseNode, openRole } from "../../node/base-node.ts";
 import type { NodeOptions } from "../../node/node-options.ts";
 import { createUndoManager } from "../../node/replica/undo-manager.ts";
+import { NodeInternals } from "../member/node-internals.ts";
 import { Application } from "./clients.test-support.ts";
 
 const STORED = { ack: { replicas: 1 } } as const;
@@ -124,6 +125,17 @@ test("a server announces that it is the only member only while it knows no other
   await declared.connect("memory:/plain");
   await expect.poll(() => coreOf(declared).peers.get("plain")?.hello).toBeDefined();
   expect(await isSole("cat", "declared")).toBe(false);
+});
+
+test("a linked client hears that its server is no longer presumed sole", async () => {
+  await using app = new Application();
+  const server = new NodeInternals(await app.server({ types }));
+  server.presumeSole(true);
+  const client = await app.client("ann", { types });
+  const isSole = (): boolean | undefined => [...coreOf(client).peers.values()][0]?.isSole;
+  await expect.poll(isSole).toBe(true);
+  server.presumeSole(false);
+  await expect.poll(isSole).toBe(false);
 });
 
 test("a client whose first frame is lost learns with its login that the server is sole", async () => {

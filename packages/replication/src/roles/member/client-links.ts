@@ -76,7 +76,7 @@ export async function serveClients(
         recheckIntervalMs: access.recheckIntervalMs,
         guard,
         deleted,
-        isSole: () => mayBeSole && members.collection.known.ids.size === 0,
+        isSole: () => (mayBeSole || services.isPresumedSole) && members.collection.known.ids.size === 0,
         lookups: fleet?.clients,
         later: laterOf(driver),
         identify: (peer, credential, done) =>

@@ -46,6 +46,8 @@ export class NodeServices<OwnRole extends Role = Role> {
   /** Of a member with a storage of its own. */
   stored: StoredMembers | undefined;
   absent: AbsentGroups | undefined;
+  /** Whether its host knows that no other member can exist; see `NodeInternals.presumeSole`. */
+  isPresumedSole = false;
   /** The attempt to leave that is under way, or has retired the node. */
   leaving: Promise<unknown> | undefined;
   /** Of a member or a server of a fleet, except in a browser. */

@@ -72,6 +72,7 @@ export function peerRoutes(app: FastifyInstance, context: RouteContext): void {
     },
     async ({ body }) => {
       const waitMs = body.timeoutMs ?? WAIT_MS_DEFAULT;
+      await context.members?.expectOthers();
       return { peer: await withDeadline(context, waitMs, (signal) => node.connect(body.address, { signal })) };
     },
   );

@@ -57,6 +57,11 @@ export class DaemonAdmission extends AdmissionStore {
     return super.join(joined);
   }
 
+  /** Whether it has ever made an invite. Releases up to 0.2.0 have stored only the open ones. */
+  get hasInvited(): boolean {
+    return this.#answersUntil > 0 || this.open().length > 0;
+  }
+
   /** Those that are open, oldest first. */
   invites(): InviteInfo[] {
     return this.open().map(({ id, label, createdAt, expiresAt }) => ({ id, label, createdAt, expiresAt }));
