@@ -164,14 +164,16 @@ describe("the order of a tree", () => {
 
   it("makes room where positions have reached their greatest length", { tags: "deep" }, () => {
     const [a] = inStep(1);
-    const order = ["first", "last"];
-    a?.mutate((nodes) => nodes.fromJSON(order.map((id) => ({ id, value: 0 }))));
-    for (let step = 0; step < 2000; step++) {
-      const index = order.length >> 1;
-      a?.mutate((nodes) => nodes.create(`${step}`, 0, undefined, order[index]));
-      order.splice(index, 0, `${step}`);
+    let pair = ["first", "last"];
+    a?.mutate((nodes) => nodes.fromJSON(pair.map((id) => ({ id, value: 0 }))));
+    // Each goes between the last two, so the gap keeps halving.
+    for (let step = 0; step < 10_000; step++) {
+      const [[low = "", high = ""], id] = [pair, `${step}`];
+      a?.mutate((nodes) => nodes.create(id, 0, undefined, high));
+      expect(a?.value().map((node) => node.id)).toEqual([low, id, high]);
+      a?.mutate((nodes) => nodes.delete(step % 2 === 0 ? low : high));
+      pair = step % 2 === 0 ? [id, high] : [low, id];
     }
-    expect(a?.value().map(({ id }) => id)).toEqual(order);
   });
 
   it("is that of the placements, and `before` puts a node anywhere", () => {
