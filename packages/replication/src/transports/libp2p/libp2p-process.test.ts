@@ -17,8 +17,8 @@ const PROGRAM = `
   const transport = libp2pTransport(JSON.parse(options));
   const peer = await transport.start({
     incarnation,
-    readSecret: async () => (stored ? Buffer.from(stored, "hex") : undefined),
-    writeSecret: async (_name, bytes) => say({ secret: Buffer.from(bytes).toString("hex") }),
+    readSecret: async (name) => (stored && name === "identity" ? Buffer.from(stored, "hex") : undefined),
+    writeSecret: async (name, bytes) => name === "identity" && say({ secret: Buffer.from(bytes).toString("hex") }),
     events: {
       linkUp: (link) => say({ up: link.peer }),
       linkDown: (link, reason) => say({ down: link.peer, reason }),

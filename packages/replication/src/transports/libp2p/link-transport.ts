@@ -80,8 +80,8 @@ export class LinkTransport implements Transport {
 
   async #start(context: TransportContext, signal: AbortSignal | undefined): Promise<PeerId> {
     this.#events = context.events;
-    await this.#dialled.open(context);
     const host = await this.#openHost(context, this.#gate());
+    await this.#dialled.open(context);
     const { node } = host;
     this.#attachment = await this.#options.admission?.attach?.(this.#forAdmission(context, host));
     const roll = this.#options.admission?.roll;
