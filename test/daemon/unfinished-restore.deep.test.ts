@@ -46,7 +46,10 @@ test("a directory is not ready, and is neither checked nor backed up, until the 
   expect(await run("backup", join(work, "monday"))).toMatchObject(FAILURE);
   expect(readdirSync(work).filter((name) => name.startsWith("monday"))).toEqual(["monday.incomplete"]);
   expect(await run("doctor")).toMatchObject({ status: 8, out: expect.stringContaining("repeat it") });
-  for (const id of ["orders/:0", "orders/:9"]) expect((await run("set", id, "later", "1")).status).toBe(0);
+  for (const command of [["groups"], ["get", "orders/:9"], ["delete", "orders/:9"]])
+    expect(await run(...command)).toMatchObject(FAILURE);
+  for (const id of ["orders/:0", "orders/:9"])
+    expect((await run("set", id, "later", "1", "--type", "lwwmap")).status).toBe(0);
   await daemon.stop();
 
   expect(await run("restore", whole)).toMatchObject({ status: 0, err: "" });

@@ -94,7 +94,8 @@ test.each(["before", "after"])(
     await expect.poll(() => there.value(), SOON).toBe(1);
     stage.network.partition("near", "far");
     await near.disconnect("far");
-    await recreate(far);
+    await far.delete("n");
+    await write(far);
     stage.network.heal();
     await near.connect("memory:/far");
     await expect.poll(() => [here.value(), there.value()], SOON).toEqual([42, 42]);

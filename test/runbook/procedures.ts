@@ -211,7 +211,8 @@ async function replaceMember(scene: Scene): Promise<void> {
   await passInvite(scene);
   await page.typeThrough("systemctl start");
   await oslo.untilMetric("coppice_peers 1");
-  expect((await listGroups(berlin.endpoint, "epoch")).size, "berlin must still be fetching").toBeLessThan(held.size);
+  const { groups } = JSON.parse((await request(berlin.endpoint, "/v1/status")).body) as { groups: number };
+  expect(groups, "berlin must still be fetching").toBeLessThan(held.size);
   expect((await request(berlin.endpoint, "/v1/ready")).status).toBe(503);
 
   const drained = page.typeThrough("coppice drain").then(() => "drained");

@@ -20,6 +20,7 @@ const isLinux = process.platform === "linux";
 
 /** docs/internals/verification.md names their tests. */
 const WITHOUT_TRANSCRIPT = [
+  "A new member is not ready",
   "A fleet cannot use its database",
   "A fleet needs another primary",
   "A fleet must return to an earlier time",

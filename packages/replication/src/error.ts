@@ -20,6 +20,7 @@ export type ReplicationErrorCode =
   | "MALFORMED_FRAME"
   | "MEMORY_SHORT"
   | "NOT_ADMITTED"
+  | "NOT_READY"
   | "NOT_REPLICATED"
   | "NO_MEMBERSHIP"
   | "OUT_OF_REACH"

@@ -61,9 +61,10 @@ export function isOwnServer(node: BaseNode): boolean {
   return lookUp !== undefined || (driver.options.clients !== undefined && driver.options.transport === undefined);
 }
 
-/** Whether a replica's node is a client whose server has not said yet what the group holds. */
+/** Whether a replica's node is a client, or a member without its data, and no peer has said yet what the group holds. */
 export function awaitsServer(replica: Replica<unknown, unknown>): boolean {
-  return (Replica.host(replica).environment as Role).driver.isClient && !replica.status.isCompared;
+  const role = Replica.host(replica).environment as Role;
+  return (role.driver.isClient || role.lacksData?.() === true) && !replica.status.isCompared;
 }
 
 /** Call right after writing initial content to a document that may exist on the server; see `blind-documents.ts`. */

@@ -142,6 +142,8 @@ export interface Transport {
   readonly approach?: "waits" | "dials" | "pairs";
   /** @internal Whether all its peers are in this process, so that a node on it needs no storage. */
   readonly isInProcess?: boolean;
+  /** @internal The peers that its settings name, without this node: the id of each, or its address until the id is known. */
+  readonly namedPeers?: readonly string[];
   /** @internal Whether a connection to a peer without a link is being made, and is making progress. */
   readonly isConnecting?: boolean;
   /** @internal Precedes `stop` in a tab that freezes. What holds a storage must release it without a further task. */

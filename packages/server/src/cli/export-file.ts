@@ -33,6 +33,7 @@ const FIRST_COPY: Lack = {
   code: "NOT_READY",
   message:
     "may lack groups, because this member's first copy is incomplete; wait until it is ready, or use another member",
+  isCertain: true,
 };
 
 /** Writes groups into a file and says what it wrote; a backup has their histories, too. */
@@ -169,10 +170,16 @@ async function exported(
     ? await unfinished()
     : lackAfter(conditions.find(({ damage }) => damage === "lost")?.message, "doctor");
   const query = new URLSearchParams({ history: String(history), ...(prefix === undefined ? {} : { prefix }) });
-  const { body, headers } = await client.stream(`/v1/export?${query.toString()}`, ended);
+  const path = `/v1/export?${query.toString()}`;
+  const whole = await client.stream(path, ended).catch((error: unknown) => {
+    if (!(error instanceof CliError && error.code === "NOT_READY")) throw error;
+  });
+  const { body, headers } = whole ?? (await client.stream(`${path}&incomplete=true`, ended));
+  // Release 0.6.0 exports a part unasked, with this header.
+  const isPart = whole === undefined || headers.get("first-copy") !== null;
   return {
     chunks: unlessLost(body),
-    lack: headers.get("first-copy") !== null ? FIRST_COPY : lack,
+    lack: isPart && lack?.isCertain !== true ? FIRST_COPY : lack,
     ...(prefix === undefined && { total: groups }),
   };
 }

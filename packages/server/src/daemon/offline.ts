@@ -138,6 +138,9 @@ export async function listDirectory(data: string): Promise<StoredReport> {
 export async function* groupsIn(data: string, prefix?: GroupId): AsyncGenerator<GroupBody> {
   const storage = await openExisting(data);
   try {
+    if ((await importMarks(storage).list()).length > 0) throw new ServerError("NOT_READY", UNFINISHED_IMPORT);
+    if (await isStoredCopying(storage))
+      throw new ServerError("NOT_READY", "this member's first copy is incomplete; start it, or use another member");
     const selection = prefix === undefined ? {} : { prefix };
     for await (const rows of storage.listGroups({ ...selection, journalled: true })) {
       for (const row of rows) {

@@ -1,7 +1,7 @@
 // A call of the client, and the outcome of one of its attempts.
 import type { WriteState } from "./error.ts";
 import type { Failure } from "./failure.ts";
-import type { Keys, Need } from "./own-writes.ts";
+import type { Keys, Need } from "../http/operation-needs.ts";
 import type { GroupRequest, Reply } from "./sender.ts";
 
 export interface Call extends GroupRequest {

@@ -2,7 +2,8 @@
 import type { Call, Outcome } from "./call.ts";
 import type { Failure } from "./failure.ts";
 import type { NodeChoice } from "./node-choice.ts";
-import { type Keys, type OwnWrite, OwnWrites, tokensOf } from "./own-writes.ts";
+import type { Keys } from "../http/operation-needs.ts";
+import { type OwnWrite, OwnWrites, tokensOf } from "./own-writes.ts";
 import { pathOf, queryOf } from "./sender.ts";
 
 /** A failure of the client's own making: the call waits for these writes. */

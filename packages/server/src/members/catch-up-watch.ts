@@ -53,16 +53,11 @@ export class CatchUpWatch {
     const now = performance.now();
     const { peers, groups } = this.#node.backlog();
     membership.survey.hasten();
-    if (this.#node.isCopying()) {
+    membership.advance();
+    if (membership.joining === "copying") {
       // The phase alone decides when this wait ends.
       this.#reason = undefined;
-      return this.#node.health.firstCopy();
-    }
-    const unlinked = this.#node.health.firstCopy();
-    if (unlinked !== undefined) {
-      // Otherwise it would be ready between its first link and their comparison.
-      this.#waitsForAll = true;
-      return unlinked;
+      return this.#node.completeness.lack;
     }
     if (this.#isDone || (peers > 0 && membership.survey.isLevel)) {
       this.#isDone = true;

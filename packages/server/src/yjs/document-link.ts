@@ -8,6 +8,7 @@ import {
   markBlind,
   selectionOf,
   subdocumentId,
+  awaitsServer,
 } from "@coppice/replication/internal";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { backoffMs, onAbort, pause } from "@coppice/storage/basics";
@@ -274,7 +275,8 @@ export class DocumentLink {
       node.onLogin(compare),
       internalsOf(node).onPinned((pin) => this.#pinned(pin)),
     );
-    if (node.login === undefined && this.isMissing) this.#stops.push(node.onPeer(() => this.isMissing && compare()));
+    if (node.login === undefined && (this.isMissing || awaitsServer(replica)))
+      this.#stops.push(node.onPeer(() => (this.isMissing || !this.isSynced) && compare()));
     // A subdocument that was inserted here has nothing to download, unless it was moved by its guid.
     this.#hasWaited ||= this.#environment.isNew && !isSuccessor(doc);
     if (node.login !== undefined) this.#limitWait(replica);
@@ -395,7 +397,7 @@ export class DocumentLink {
     this.#isCurrent = this.#hasWaited = true;
     // A partial member without peers knows nothing of a subdocument that it has never opened.
     const isCutOff = this.isMissing && internalsOf(node).isPartial && !replica.status.isCompared;
-    this.isSynced = node.login === undefined && !isCutOff;
+    this.isSynced = node.login === undefined && !isCutOff && !awaitsServer(replica);
     this.#review();
     // `synced` is content with a comparison on an earlier connection.
     while (!this.isSynced && !signal.aborted && node.login === "accepted") {

@@ -34,16 +34,19 @@ export class FirstCopy {
   readonly #core: CoreEnvironment;
   readonly #survey: Survey;
   readonly #known: KnownMembers;
+  readonly #named: () => readonly string[];
   readonly #sources = new Set<PeerId>();
   #groups = 0;
   /** Since this member became level with its peers: whether what it has fetched is stored, and so counted. */
   #level: { isStored: boolean } | undefined;
 
-  constructor(environment: CopyEnvironment, survey: Survey, known: KnownMembers) {
+  /** @param named the peers of its settings, if it dials them to join */
+  constructor(environment: CopyEnvironment, survey: Survey, known: KnownMembers, named: () => readonly string[]) {
     this.#environment = environment;
     this.#core = environment.core;
     this.#survey = survey;
     this.#known = known;
+    this.#named = named;
   }
 
   resume({ groups, sources }: StoredCopy): void {
@@ -113,14 +116,23 @@ export class FirstCopy {
     return Math.min(HOPS_MAX, ...joining.map(({ hops }) => hops + 1));
   }
 
-  /** The sources that cannot store, or are linked neither to this member nor to a peer that copies and so passes their groups on. */
+  /**
+   * The sources that cannot store, or are linked neither to this member nor to a peer that copies and so passes their groups on. Without
+   * a peer that has joined, each named one may be the only one with the cluster's data, so it counts as a source.
+   */
   absentSources(): PeerId[] {
     const linked = this.#survey.sources();
     const isPresent = (id: PeerId): boolean =>
       this.#core.peers.members.has(id)
         ? linked.some((peer) => peer.id === id)
         : linked.some((peer) => peer.status?.phase === "copying" && this.#environment.linksOf(peer).has(id));
-    return [...this.#sources].filter((id) => !isPresent(id) && !this.#isExcused(id));
+    // One that has left may have been waiting itself, so only an operator excuses it.
+    const mayHaveData = (id: string): boolean =>
+      !(this.#known.isRetired(id) && this.#known.forgotten.has(id)) &&
+      this.#core.peers.members.get(id)?.isPartial !== true;
+    const named = this.#survey.hasWholeSource ? [] : this.#named().filter(mayHaveData);
+    const sources = [...this.#sources].filter((id) => !this.#isExcused(id));
+    return [...new Set([...sources, ...named])].filter((id) => !isPresent(id));
   }
 
   /** Only an operator declares data lost. A source that has left, or is ephemeral, has given its groups to other members. */

@@ -4,9 +4,11 @@
  * | from             | to        | when                                                                | stored in          |
  * |------------------|-----------|---------------------------------------------------------------------|--------------------|
  * |                  | `new`     | it starts on a storage that has never been linked                   | `first-copy`       |
+ * |                  | `copying` | that storage is empty, and it was given peers to dial               | `first-copy`       |
  * | `new`            | `copying` | a peer has more, so this member joins; see `first-copy.ts`          | `first-copy`       |
  * | `new`            | `member`  | it has fetched what its peers have, so it has founded the cluster   | `first-copy`       |
  * | `member`         | `copying` | in its first run, it dials into a cluster that has far more         | `first-copy`       |
+ * | `member`         | `copying` | it is empty, and a peer that lacks data has groups                  | `first-copy`       |
  * | `copying`        | `member`  | its first copy is complete                                          | `first-copy`       |
  * | any of these     | `leaving` | `leave` begins. After a failure or a restart, it is as before       |                    |
  * | `leaving`        | `left`    | peers have confirmed all that it holds. A restart brings it back    | `standings`        |
@@ -24,8 +26,9 @@ import { StatusExchange } from "./status-exchange.ts";
 import { Survey, type SurveyEnvironment } from "./survey.ts";
 
 /**
- * Where a member is in its life: `new` until it has met another, `copying` during its first copy, and then `member`. It is `leaving`
- * and `left` through `Node.leave`, and `removed` once a peer has said that it was removed.
+ * Where a member is in its life: `new` until it has met another, `copying` during its first copy, and then `member`. One that starts
+ * empty and with peers begins as `copying`. It is `leaving` and `left` through `Node.leave`, and `removed` once a peer has said that it
+ * was removed.
  */
 export type MemberPhase = "new" | "copying" | "member" | "leaving" | "left" | "removed";
 
@@ -47,6 +50,8 @@ export interface MembershipEffects extends StandingsEffects {
   /** The member that has said that this one was removed. */
   removedBy(): PeerId | undefined;
   approach(): Approach;
+  /** See `Transport.namedPeers`. */
+  namedPeers(): readonly string[];
 }
 
 /** What a member with a storage of its own starts with. */
@@ -69,6 +74,8 @@ export class Membership {
   wasNeverLinked = false;
   /** Whether it has been level with its peers at some time in this run, as a `member`. */
   hasCaughtUp = false;
+  /** Whether its storage holds only a part of a restore or import. */
+  hasUnfinishedImport = false;
   #isStandingDown = false;
   readonly #environment: MembershipEnvironment;
   readonly #copy: FirstCopy;
@@ -89,7 +96,7 @@ export class Membership {
     this.known = new KnownMembers(core);
     this.survey = new Survey(environment);
     this.departed = new DepartedPeers(core, this.known);
-    this.#copy = new FirstCopy(environment, this.survey, this.known);
+    this.#copy = new FirstCopy(environment, this.survey, this.known, () => this.#named());
     this.#exchange = new StatusExchange(core, () => this.#status());
   }
 
@@ -98,10 +105,15 @@ export class Membership {
     this.#effects = effects;
     this.#stored = phase;
     this.#joining = phase?.phase ?? (wasNeverLinked ? "new" : "member");
-    if (phase?.phase === "copying") this.#copy.resume(phase);
-    this.wasNeverLinked = wasNeverLinked && phase === undefined;
+    // Only its settings have said that a cluster exists, so an operator can take that back. Its own writes cannot.
+    const hasFoundNothing = phase?.phase === "copying" && phase.groups === 0;
+    if (hasFoundNothing || (this.#joining === "new" && this.#environment.core.groups.size === 0))
+      this.#joining = this.#named().length > 0 ? "copying" : "new";
+    else if (phase?.phase === "copying") this.#copy.resume(phase);
+    this.wasNeverLinked = wasNeverLinked && (phase === undefined || hasFoundNothing);
     this.isEphemeral = isEphemeral;
     this.standings = new Standings({ ...this.#environment, known: this.known, own: this, effects }, standings);
+    this.#store(effects);
   }
 
   get phase(): MemberPhase {
@@ -112,6 +124,16 @@ export class Membership {
   /** How far it has joined, also while it is leaving or removed. */
   get joining(): JoiningPhase {
     return this.#joining;
+  }
+
+  /** Whether groups may exist that it knows nothing of, or only a part of. It then states no absence, and is no source for others. */
+  get lacksData(): boolean {
+    return this.#joining === "copying" || this.hasUnfinishedImport;
+  }
+
+  /** Whether a comparison with a peer shows what a group holds. Devices may have only each other for a long time. */
+  trusts(peer: Peer): boolean {
+    return !this.lacksData || (peer.status?.phase ?? "copying") !== "copying" || this.approach === "pairs";
   }
 
   get approach(): Approach {
@@ -162,7 +184,7 @@ export class Membership {
     return this.absent().filter((id) => !members.has(id) && !links.some((linked) => linked.has(id)));
   }
 
-  /** Whom its first copy waits for. This node need not have met them. */
+  /** Whom its first copy waits for, by id or address. This node need not have met them. */
   absentSources(): PeerId[] {
     return this.#joining === "copying" ? this.#copy.absentSources() : [];
   }
@@ -196,7 +218,9 @@ export class Membership {
     // Two replacements that start together may meet each other before they meet their cluster.
     const mayHaveErred = this.#joining === "member" && this.wasNeverLinked && this.approach === "dials";
     const isOfCluster = status.phase === "copying" || (isStranger && !peer.isTransient);
-    if (mayHaveErred && isOfCluster && this.#copy.beginsAgainAt(peer)) this.#joining = "copying";
+    // So may the members of an empty cluster be given an unfinished restore.
+    const getsPart = status.phase === "copying" && !peer.isTransient && this.#isEmptyMember();
+    if (((mayHaveErred && isOfCluster) || getsPart) && this.#copy.beginsAgainAt(peer)) this.#joining = "copying";
     if (this.#joining === "new" && this.#joins(peer)) this.#joining = "copying";
     if (this.#joining === "copying") this.advance();
     if (status.isQuestion) this.#exchange.tell(peer);
@@ -236,6 +260,17 @@ export class Membership {
     );
   }
 
+  #named(): readonly string[] {
+    return this.approach === "dials" ? (this.#effects?.namedPeers() ?? []) : [];
+  }
+
+  #isEmptyMember(): boolean {
+    const { groups, selection } = this.#environment.core;
+    return (
+      this.#joining === "member" && !selection.isPartial && !groups.hasJournalTails && this.survey.ownGroups() === 0
+    );
+  }
+
   #joins(peer: Peer): boolean {
     // Its own groups cannot be counted while it reads its journals, and a job that dials a server brings no cluster.
     if (this.#environment.isReading() || (this.known.isEphemeral(peer.id) && this.approach !== "dials")) return false;
@@ -255,7 +290,7 @@ export class Membership {
 
   #store(effects: MembershipEffects): void {
     const [phase, former] = [this.#joining, this.#stored];
-    if (phase === "new" && this.#environment.core.peers.members.size === 0) return;
+    if (phase === "new" && former === undefined && this.#environment.core.peers.members.size === 0) return;
     if (phase !== "copying" && phase === (former?.phase ?? "member")) return;
     const { groups, sources } = phase === "copying" ? this.#copy.record() : { groups: 0, sources: [] };
     if (phase === former?.phase && groups === former.groups && sources.length === former.sources.length) return;
@@ -266,13 +301,14 @@ export class Membership {
   #status(): Omit<Status, "kind" | "isQuestion" | "domains"> {
     const environment = this.#environment;
     const isCopying = this.#joining === "copying";
+    const hops = isCopying && !this.#isCompleting ? this.#copy.hops() : 0;
     this.#isReading &&= environment.isReading();
     const whenSound = this.#isReading ? "reading" : "sound";
     return {
-      phase: this.#joining,
+      phase: this.lacksData ? "copying" : this.#joining,
       storage: environment.core.storage.failure === undefined ? whenSound : "failing",
       expected: isCopying ? this.#copy.record().groups : 0,
-      hops: isCopying && !this.#isCompleting ? this.#copy.hops() : 0,
+      hops: this.hasUnfinishedImport ? 1 : hops,
       members: this.known.lasting().length + Number(!this.isEphemeral),
       successors: this.#departure === undefined ? [] : this.#successors(),
     };

@@ -265,7 +265,8 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
   /**
    * Resolves once this replica has everything that one peer had in a comparison, or if no peer is connected, or once
    * closing the replica has ended the group's replication. If a connection breaks during a download, it waits up to 15
-   * seconds for the next one; `status.isCompared` shows whether the comparison took place. On a client, it rejects with
+   * seconds for the next one; `status.isCompared` shows whether the comparison took place. A client or a new member goes on waiting
+   * while it reaches only members that lack their data. On a client, it rejects with
    * `NOT_REPLICATED` if no server replicates the group. Like `open`, it rejects with `NO_KEY` if the keys decrypt none of
    * the content. A member rejects with `STORAGE_FAILED` if it cannot store events of the group, and so cannot compare it.
    */

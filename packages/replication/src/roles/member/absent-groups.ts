@@ -6,7 +6,9 @@ import type { ReadHandle } from "../../core/sync/consistency/member-reads.ts";
 import { ReplicationError } from "../../error.ts";
 import type { Driver } from "../../node/driver.ts";
 import { ALONE_AFTER_MS } from "../../node/peer-waits.ts";
+import type { PeerId } from "../../transport.ts";
 import { WAIT_MS, waitFor } from "../../basics/waiting.ts";
+import type { Completeness } from "./completeness.ts";
 
 /** How long a call waits for a peer that this member has caught up with. A silent one must not stop the work. */
 export const PROBE_MS = 500;
@@ -14,11 +16,13 @@ export const PROBE_MS = 500;
 export class AbsentGroups {
   readonly #driver: Driver;
   readonly #membership: Membership;
+  readonly #completeness: Completeness;
   readonly #startedAt = performance.now();
   /** The keys of the groups whose writes of this run an ephemeral member has set aside before it caught up. Its storage goes with it. */
   readonly #assumed = new Set<string>();
 
-  constructor(driver: Driver, membership: Membership) {
+  constructor(driver: Driver, membership: Membership, completeness: Completeness) {
+    this.#completeness = completeness;
     this.#driver = driver;
     this.#membership = membership;
     if (driver.options.ephemeral !== true) return;
@@ -56,21 +60,34 @@ export class AbsentGroups {
   /** Whether a group is absent here, and that may be wrong. A tombstone is outdated if a peer has created the group again. */
   isInDoubt(id: GroupId): boolean {
     const { groups, peers, selection } = this.#driver.core;
-    if (peers.size === 0 && !this.isDialling) return false;
+    const isBehind = this.isDialling || this.#membership.lacksData;
+    if (peers.size === 0 && !isBehind) return false;
     const group = groups.view(encodeGroupId(id));
     if (group === undefined) return this.#driver.options.domains?.includes(domainOf(id)) ?? true;
-    return group.phase === "deleted" && (this.isBehind || this.isDialling || selection.isPartial);
+    return group.phase === "deleted" && (isBehind || this.isBehind || selection.isPartial);
   }
 
   /**
    * Fetches a group from the linked peers, and resolves to whether one of them has it. Rejects with `TIMEOUT` if a peer that is
-   * likely to have it does not deliver, with `CLOSED`, or with the signal's reason.
+   * likely to have it does not deliver, with `NOT_READY` if this member lacks its data and no peer can answer in its place, with
+   * `CLOSED`, or with the signal's reason.
    */
   async fetch(id: GroupId, signal: AbortSignal | undefined): Promise<boolean> {
     if (this.isDialling) await this.firstLink(signal);
     const topic = { key: encodeGroupId(id), domain: domainOf(id) };
+    await this.#completeness.reach(signal, () => this.#witnesses(topic).length > 0);
     const { points } = await whileSelected(this.#driver, topic.key, () => this.#read(topic, signal));
+    // Their links may have ended before they answered.
+    if (!this.#witnesses(topic).some((peer) => points.has(peer))) this.#completeness.check();
     return [...points.values()].some(({ epoch }) => epoch % 2 === 1);
+  }
+
+  /** The linked peers that replicate a group, and do not lack their own data. */
+  #witnesses(topic: Topic): PeerId[] {
+    const sources = this.#membership.survey.sources();
+    return sources.flatMap((peer) =>
+      (peer.status?.phase ?? "copying") !== "copying" && peer.replicates(topic) ? peer.id : [],
+    );
   }
 
   async #read(topic: Topic, signal: AbortSignal | undefined): Promise<ReadHandle> {
@@ -82,6 +99,8 @@ export class AbsentGroups {
     const isNeeded = (id: string): boolean => {
       const peer = core.peers.get(id);
       if (read.points.has(id) || peer === undefined) return read.points.has(id);
+      const witnesses = this.#membership.lacksData ? this.#witnesses(topic) : [];
+      if (witnesses.includes(id) && !witnesses.some((other) => read.points.has(other))) return true;
       return performance.now() - askedAt < PROBE_MS || this.#membership.survey.awaits(peer);
     };
     const begin = (done: () => void): (() => void) => {
@@ -104,8 +123,7 @@ export class AbsentGroups {
     if (hasCaughtUp || survey.sources().some(({ status }) => status?.phase !== "copying")) return;
     const message = `group ${formatGroupId(id)} was not deleted, because no member could be asked for it; await caughtUp(), and delete it again`;
     if (isEphemeral) throw new ReplicationError("UNKNOWN_GROUP", message);
-    if (joining === "copying" || (joining === "new" && this.isDialling))
-      this.#driver.notice("NOT_REPLICATED", message, { group: id });
+    if (joining === "new" && this.isDialling) this.#driver.notice("NOT_REPLICATED", message, { group: id });
   }
 
   /** Throws `GROUP_DELETED` if an ephemeral member has written to a group whose deletion had not arrived. */

@@ -59,19 +59,19 @@ function progressAfter({ done, total }: CaughtUpProgress = { done: 0, total: 0 }
   return { done: next, total: next + lacking };
 }
 
-function obstacleOf({ role: { driver, waits }, members: { membership } }: NodeServices): string | undefined {
+function obstacleOf({ role, members: { membership }, completeness }: NodeServices): string | undefined {
+  const { driver, waits } = role;
   const { survey, known } = membership;
   const sources = survey.sources();
   const awaited = sources.find((peer) => survey.awaits(peer));
   if (awaited !== undefined) return `it has not fetched all groups of ${awaited.id}; check that member and the link`;
-  const isCopying = membership.joining === "copying";
-  if (isCopying) driver.core.pipeline.check();
-  else if (survey.hasWholeSource) return undefined;
-  const absent = [...new Set([...membership.absent(), ...membership.absentSources()])];
+  if (membership.joining === "copying") driver.core.pipeline.check();
+  if (completeness.lacksData) return completeness.lack;
+  if (survey.hasWholeSource) return undefined;
+  const absent = membership.absent();
   const remedy = "start the other members, or call forgetMember for those that are lost";
   if (absent.length > 0) return `it waits for ${absent.join(", ")}, which cannot be reached or cannot store; ${remedy}`;
   if (sources.length > 0) return `its peers have not completed their own first copy; ${remedy}`;
-  if (isCopying) return `its first copy is incomplete; ${remedy}`;
   if (driver.options.transport === undefined) return undefined;
   // The settings of the last member may still name those that are gone.
   const isLast = membership.joining === "member" && known.former().some((id) => known.isRetired(id));

@@ -23,10 +23,13 @@ function decide({ access, fleet }: NodeServices, user: User, groups: readonly Gr
 }
 
 async function identify(
-  { access, fleet, accounts }: NodeServices,
+  { access, fleet, accounts, completeness, role }: NodeServices,
   credential: string,
   peer: PeerId,
 ): Promise<Identity> {
+  // The node would compare groups with nothing, and the user's rights may be among what it lacks. The client dials its next server.
+  if (completeness.lacksData) await completeness.reach(undefined).catch(() => clientsOf(role.driver.core)?.drop(peer));
+  if (completeness.lacksData) return "unavailable";
   // Another server may just have made or revoked the credential.
   if (fleet !== undefined) await fleet.round();
   const user = await access.identify(credential, peer);
@@ -47,8 +50,7 @@ export async function serveClients(
   transport: Transport,
   deleted: (id: GroupId) => void,
 ): Promise<TransportEvents> {
-  const { core } = driver;
-  const { access, members, fleet, guard, accounts, traffic } = services;
+  const { access, members, fleet, guard, traffic } = services;
   access.shares = await Shares.open({
     storage: driver.storage,
     rows: fleet?.shareRows,
@@ -77,6 +79,7 @@ export async function serveClients(
         guard,
         deleted,
         isSole: () => (mayBeSole || services.isPresumedSole) && members.collection.known.ids.size === 0,
+        lacksData: () => services.completeness.lacksData,
         lookups: fleet?.clients,
         later: laterOf(driver),
         identify: (peer, credential, done) =>
@@ -97,6 +100,11 @@ export async function serveClients(
         drop: (peer) => queueMicrotask(() => void transport.disconnect(peer).catch(() => {})),
       }),
   );
+  return eventsOf(driver, services, clients);
+}
+
+function eventsOf(driver: Driver, { accounts, traffic }: NodeServices, clients: ClientProtocol): TransportEvents {
+  const { core } = driver;
   return {
     linkUp: (link) => clients.linkUp(link),
     linkDown: (link) => {

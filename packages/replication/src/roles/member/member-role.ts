@@ -76,11 +76,11 @@ export class MemberRole extends LocalRole {
 
   override async start(former: NodeRecord | undefined, signal: AbortSignal | undefined): Promise<void> {
     const { options, subscriptions } = this.driver;
-    const { access, fleet, members } = this.#services;
+    const { access, completeness, fleet, members } = this.#services;
     if (fleet === undefined) {
       // Nothing is collected automatically without this. A server of a fleet does not know what the other servers hold.
       this.#services.stored = await keepKnownMembers(this.driver, members, former);
-      this.#services.absent = new AbsentGroups(this.driver, members.membership);
+      this.#services.absent = new AbsentGroups(this.driver, members.membership, completeness);
       members.restores.resume(await this.driver.listNotes(ARRIVAL_NOTE), former === undefined);
       await this.#readNotes();
     }
@@ -92,7 +92,7 @@ export class MemberRole extends LocalRole {
     await super.start(former, signal);
     members.confirmed.selectOwed();
     admission?.start();
-    this.#services.stored?.start();
+    await this.#services.stored?.start();
     this.driver.core.table.changeListeners.add((key) => this.subdocuments.changed(key));
     if (options.clients !== undefined) {
       const events = await serveClients(this.driver, this.#services, options.clients, (id) =>
@@ -101,6 +101,7 @@ export class MemberRole extends LocalRole {
       this.#clientEvents?.attach({ ...events, damaged: () => {} });
     }
     await this.#services.health.start();
+    if (options.clients !== undefined) completeness.onLack(() => dropClients(this.driver));
     options.transport?.discovered(options.redialKnownPeers === false ? [] : toDial(former?.peers ?? []), "record");
     if (options.transport?.bans !== undefined) this.#followRoll(options.transport.bans);
     // The next run should find a new peer after a crash, too.
@@ -248,7 +249,14 @@ export class MemberRole extends LocalRole {
     if (this.driver.core.peers.size === 0) return Promise.resolve(false);
     // The requests of a busy server come in separate ticks. In the next turn they share a frame to each peer.
     this.#nextTurn ??= nextTurn().then(() => (this.#nextTurn = undefined));
-    return this.#nextTurn.then(() => probes.ask(key, typeName, signal));
+    return this.#nextTurn.then(() => {
+      const { peers } = this.driver.core;
+      const { membership } = this.#services.members;
+      if (!membership.lacksData) return probes.ask(key, typeName, signal);
+      const trusted = [...peers.values()].filter((peer) => membership.trusts(peer));
+      const isHeard = (): boolean => trusted.some((peer) => peers.get(peer.id) === peer);
+      return probes.ask(key, typeName, signal).then((isUnknown) => isUnknown && isHeard());
+    });
   }
 
   isOut(): boolean {
@@ -257,6 +265,17 @@ export class MemberRole extends LocalRole {
 
   isBehind(): boolean {
     return this.#services.absent?.isBehind === true || this.#services.absent?.isDialling === true;
+  }
+
+  lacksData(): boolean {
+    return this.#services.completeness.lacksData;
+  }
+
+  /** Peers that lack their data as well cannot say what exists. */
+  override expectsLink(): boolean {
+    const { membership } = this.#services.members;
+    const sources = membership.lacksData ? membership.survey.sources() : [];
+    return sources.length > 0 && !sources.some((peer) => membership.trusts(peer));
   }
 
   /** Waits for what a call must see of a group that is not open. Rejects as `Replica.readBarrier` does. */

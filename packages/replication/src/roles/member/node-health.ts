@@ -4,6 +4,7 @@ import type { MemberProtocol } from "../../core/member-protocol.ts";
 import type { Driver } from "../../node/driver.ts";
 import type { PeerId } from "../../transport.ts";
 import { type Condition, type ConditionKind, causeOf } from "./condition.ts";
+import { describeFirstCopy } from "./completeness.ts";
 import type { Fleet } from "./fleet.ts";
 import { groupConditions } from "./group-conditions.ts";
 import { Losses } from "./losses.ts";
@@ -43,22 +44,21 @@ export class NodeHealth {
   #probing: Promise<void> | undefined;
   #probeFailure: unknown;
   #isProbeLate = false;
-  /** Whether it has started empty and with peers. A founder that gets a peer later stays ready. */
-  #startedToJoin = false;
-  #startedNew = false;
+  #startedCopying = false;
+  #startedEmpty = false;
 
   constructor(services: HealthEnvironment) {
     this.#services = services;
     this.#driver = services.role.driver;
-    this.imports = new UnfinishedImports(this.#services.storage);
+    this.imports = new UnfinishedImports(this.#services.storage, services.members.membership);
     this.losses = new Losses(this.#driver, services.members.membership, () => this.#missing().map(({ peer }) => peer));
   }
 
   /** Call it before the first link, so that a loss of this start has only the earlier members as witnesses. */
   async start(): Promise<void> {
     const { joining } = this.#services.members.membership;
-    this.#startedNew = joining === "copying" || (joining === "new" && this.#driver.core.groups.size === 0);
-    this.#startedToJoin = this.#startedNew && this.#hasNeverArrived();
+    this.#startedCopying = joining === "copying";
+    this.#startedEmpty = joining === "new" && this.#driver.core.groups.size === 0;
     await this.imports.load();
     await this.losses.review();
     await this.#lookAtDisks();
@@ -89,7 +89,7 @@ export class NodeHealth {
   /** The start of the list, which has all that blocks readiness, and looks at no group. */
   *ofNode(watches: Iterable<LagWatch> = this.lagWatches): Generator<Condition> {
     const { clock, membership } = this.#services.members;
-    const copying = this.firstCopy() ?? [...watches].map((watch) => watch.look()).find(Boolean);
+    const copying = describeFirstCopy(membership) ?? [...watches].map((watch) => watch.look()).find(Boolean);
     const failure = this.#driver.core.pipeline.failure ?? this.#probeFailure;
     if (failure !== undefined) yield blocking("cannot-store", `writes do not reach the storage: ${causeOf(failure)}`);
     else if (this.#services.storage.spaces?.().some(({ isFull }) => isFull) === true)
@@ -113,19 +113,6 @@ export class NodeHealth {
     if (copying !== undefined) yield blocking("copying", copying);
   }
 
-  /** Describes the first copy while it is incomplete. */
-  firstCopy(): string | undefined {
-    const { membership } = this.#services.members;
-    if (this.#startedToJoin && this.#hasNeverArrived())
-      return `the node has started empty, and ${UNREACHED}. A node that runs alone needs no peers`;
-    if (membership.joining !== "copying") return undefined;
-    const [lacking, absent] = [membership.lacking(), membership.absentSources()];
-    if (!membership.survey.isLevel)
-      return `the node is catching up for the first time${lacking > 0 ? `; groups to go: ${lacking}` : ""}`;
-    const names = absent.length > 0 ? `; it waits for ${absent.join(", ")}` : "";
-    return `the node's first copy is incomplete; start the other members, or remove those that are lost${names}`;
-  }
-
   /** Whether it expects other lasting members, and is linked with none. */
   isCutOff(): boolean {
     const { known, survey } = this.#services.members.membership;
@@ -135,7 +122,7 @@ export class NodeHealth {
 
   /** Whether it has started without the data of its cluster, so that it may stand in the place of a lost member. */
   get mayBeReplacement(): boolean {
-    return this.#startedToJoin || (this.#startedNew && this.#services.members.membership.known.ids.size > 0);
+    return this.#startedCopying || (this.#startedEmpty && this.#services.members.membership.known.ids.size > 0);
   }
 
   #hasNeverArrived(): boolean {
@@ -188,7 +175,7 @@ export class NodeHealth {
     const message = `${count} ${count === 1 ? "member" : "members"} missing: ${missing.map(({ name }) => name).join(", ")}`;
     if (count > 0)
       yield { kind: "members-missing", message, blocksReadiness: false, count, peers: missing.map(({ peer }) => peer) };
-    else if (!this.#startedToJoin && this.#hasNeverArrived())
+    else if (this.#hasNeverArrived())
       yield { kind: "members-missing", message: `the node runs alone: ${UNREACHED}`, blocksReadiness: false };
   }
 

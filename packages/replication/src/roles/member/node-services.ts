@@ -9,6 +9,7 @@ import {
 } from "@coppice/storage";
 import { AccessControl } from "../../clients/access/access-control.ts";
 import type { Accounts } from "./accounts/accounts.ts";
+import { Completeness } from "./completeness.ts";
 import { ContentChecksums } from "./content-checksums.ts";
 import { adoptScanned } from "../../core/lifecycle/group-table.ts";
 import { storedBytes } from "../../core/lifecycle/load-admission.ts";
@@ -41,6 +42,7 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare readonly checksums: ContentChecksums;
   declare readonly access: AccessControl;
   declare readonly health: NodeHealth;
+  declare readonly completeness: Completeness;
   declare readonly guard: WriteGuard;
   declare readonly feeds: FeedObserver | undefined;
   /** Of a member with a storage of its own. */
@@ -81,6 +83,7 @@ export class NodeServices<OwnRole extends Role = Role> {
     this.members = members as MemberProtocol;
     this.checksums = new ContentChecksums(driver, storage);
     this.health = new NodeHealth(this);
+    this.completeness = new Completeness(driver, this.members.membership);
     this.guard = createGuard(driver, feeds, () => this.fleet);
     // A fleet checks a deletion against all that the group holds.
     this.members.isProtected = (group) => this.fleet === undefined && this.guard.protects(group);

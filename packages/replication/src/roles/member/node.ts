@@ -106,22 +106,26 @@ export class Node extends BaseNode {
    * rejects with `TIMEOUT` if the group does not arrive. On a server of a fleet it reads the group from the database, with
    * all that any server had acknowledged before the call; `group(id)` then knows it for at least five seconds.
    *
-   * Rejects with `STORAGE_FAILED` when the database does not answer, `INVALID_GROUP_ID`, `CLOSED`; on abort with the signal's reason.
+   * Rejects with `NOT_READY` if the node cannot know, because its first copy or a restore is incomplete; with `STORAGE_FAILED` when the
+   * database does not answer; with `INVALID_GROUP_ID` or `CLOSED`; and on abort with the signal's reason.
    */
   async find(id: GroupId, options: SignalOptions = {}): Promise<boolean> {
     this.#driver.checkOpen();
     const signal = checkSignal("find", options);
     checkAborted(signal);
-    const { fleet, absent } = this.#services;
+    const { fleet, absent, members, completeness } = this.#services;
     await (absent?.isInDoubt(id) === true ? absent.fetch(id, signal) : fleet?.find(id, signal));
-    return (this.#driver.core.groups.view(encodeGroupId(id))?.phase ?? "deleted") !== "deleted";
+    const exists = (this.#driver.core.groups.view(encodeGroupId(id))?.phase ?? "deleted") !== "deleted";
+    if (!exists && members.membership.hasUnfinishedImport) completeness.check();
+    return exists;
   }
 
   /**
    * One page of the groups, in the order of their keys. On a server of a fleet it lists the database, whereas `groups`,
    * `countGroups`, `changedSince` and `onChange` cover only the groups that this server has in memory.
    *
-   * Rejects with `INVALID_OPTIONS`, `INVALID_GROUP_ID`, `CLOSED`, or the `StorageError` of the fleet's database.
+   * Rejects with `NOT_READY` while the node's first copy or a restore is incomplete, and with `INVALID_OPTIONS`, `INVALID_GROUP_ID`,
+   * `CLOSED`, or the `StorageError` of the fleet's database.
    */
   async listGroups(options: ListGroupsOptions = {}): Promise<readonly ListedGroup[]> {
     this.#driver.checkOpen();
@@ -171,7 +175,7 @@ export class Node extends BaseNode {
    *
    * If the drain fails, the node stays open and a member. The call then rejects with `TIMEOUT`, `STORAGE_FAILED`, the signal's
    * reason, or `NO_MEMBERSHIP` if no other member replicates one of its domains. It also rejects with `INVALID_OPTIONS` on a node
-   * that is not a member, and with `CLOSED`.
+   * that is not a member, with `NOT_READY` after an unfinished restore, and with `CLOSED`.
    */
   async leave(options: LeaveOptions = {}): Promise<LeaveReport> {
     this.#driver.checkOpen();

@@ -31,7 +31,7 @@ export interface ListedGroup {
 const OPTIONS: OptionNames<ListGroupsOptions> = { prefix: true, after: true, limit: true, deleted: true, signal: true };
 
 export async function listStoredGroups(
-  { fleet, role }: NodeServices,
+  { fleet, role, completeness }: NodeServices,
   options: ListGroupsOptions,
 ): Promise<ListedGroup[]> {
   checkNames("listGroups", options, OPTIONS);
@@ -39,6 +39,7 @@ export async function listStoredGroups(
   if (!(Number.isInteger(limit) && limit >= 1 && limit <= 10_000))
     throw invalid(`limit must be an integer from 1 to 10000, not ${limit}`);
   signal?.throwIfAborted();
+  if (completeness.lacksData) await completeness.reach(signal);
   if (fleet !== undefined) {
     const prefix = range.prefix === undefined ? undefined : encodeGroupPrefix(range.prefix);
     const after = range.after === undefined ? undefined : encodeGroupId(range.after);

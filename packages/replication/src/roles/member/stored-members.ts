@@ -24,8 +24,8 @@ const OUTSIDE_FILE = "outside";
 const STANDINGS_FILE = "standings";
 
 export interface StoredMembers {
-  /** Starts the member's life cycle. Call it once, after the stored groups are listed. */
-  start(): void;
+  /** Starts the member's life cycle. Call it once, after the stored groups are listed, and await it before the first write. */
+  start(): Promise<void>;
   /** Whether the member is joining and has no record of that yet. A stored address would then make it pass for one that has joined. */
   lacksPhase(): boolean;
   /** Waits for the writes under way. */
@@ -61,7 +61,7 @@ export async function keepKnownMembers(
     isEphemeral: driver.options.ephemeral === true,
   };
   return {
-    start() {
+    async start() {
       const hasNoMembers = members.isAbsent && known.ids.size === 0;
       // Groups that no recorded process has stored come from an import or an early release, so other members may have them.
       const hasForeignGroups = hadNoLineage && driver.core.groups.size > 0;
@@ -71,6 +71,8 @@ export async function keepKnownMembers(
       const roll = driver.options.transport?.bans;
       if (roll !== undefined && "hasEnded" in roll) roll.hasEnded = (id) => known.isEphemeral(id) && known.isGone(id);
       protocol.outside.start(cause, (next) => outside.write({ cause: next }));
+      // With a write and without this record, its next start would take it for a single node.
+      await copy.flush();
     },
     lacksPhase: () => copy.isAbsent && protocol.membership.joining !== "member",
     flush: async () =>
@@ -96,6 +98,7 @@ function effectsOf(driver: Driver, copy: JsonFile, standings: JsonFile): Members
     expire: (ids) => transport?.bans?.expire?.(ids),
     removedBy: () => transport?.bans?.removedBy,
     approach: () => transport?.approach ?? "waits",
+    namedPeers: () => transport?.namedPeers ?? [],
   };
 }
 
@@ -114,7 +117,7 @@ export async function isStoredCopying(storage: Pick<BaseGroupStorage, "readSecre
 function storedPhase(stored: unknown, known: readonly PeerId[] = []): StoredPhase | undefined {
   if (stored === undefined) return undefined;
   const { phase, groups = 0, sources = known } = stored as Partial<StoredPhase>;
-  if (groups > 0) return { phase: "copying", groups, sources: strings(sources) };
+  if (groups > 0 || phase === "copying") return { phase: "copying", groups, sources: strings(sources) };
   return { phase: phase === "new" ? phase : "member", groups: 0, sources: [] };
 }
 

@@ -90,6 +90,8 @@ interface Target {
   isTold: boolean;
   /** Known from the address, or from the first connection. */
   peer: PeerId | undefined;
+  /** Whether a dial has led to this node. */
+  isOwn?: boolean;
   readonly waiters: Set<Waiter>;
   /** Dialled whenever there is no link: configured, or reached once. */
   kept: boolean;
@@ -128,6 +130,12 @@ export class Dialler {
       if (missed === 0 || (progress.hasConnected && refusals === 0)) return true;
     }
     return false;
+  }
+
+  /** Who has answered at an address last. That may be this node. */
+  peerAt(address: Multiaddr): PeerId | undefined {
+    const target = this.#targets.get(address.toString());
+    return target?.isOwn === true ? this.#options.self : target?.peer;
   }
 
   /** Dials an address from now on, whatever comes of the first attempt. */
@@ -437,8 +445,9 @@ export class Dialler {
     }
     const isLockedOut = target.origin === "lasting" && target.refusals > QUIET_REFUSALS;
     // All nodes of a cluster may have the same list of addresses.
-    const isWorthNotice =
-      (target.origin === "wanted" || target.hasLed || isLockedOut) && !/dial self/i.test(failure.message);
+    const isOwn = /dial self/i.test(failure.message);
+    target.isOwn ||= isOwn;
+    const isWorthNotice = (target.origin === "wanted" || target.hasLed || isLockedOut) && !isOwn;
     if (isWorthNotice && target.noticed !== failure.code) {
       this.#options.notice(failure.code, failure.message, target.peer);
       target.noticed = failure.code;

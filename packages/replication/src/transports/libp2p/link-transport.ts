@@ -276,6 +276,22 @@ export class LinkTransport implements Transport {
     return this.#dialled.size + this.#options.peers.length > 0 ? "dials" : "waits";
   }
 
+  get namedPeers(): readonly string[] {
+    const { host, table, dialler } = this.#running ?? {};
+    // A peer that has dialled this node is recognized before the next dial of its address.
+    const links = table?.peers().flatMap((peer) => table.linkTo(peer)?.addresses ?? []) ?? [];
+    const advertised = [...(host?.addresses() ?? []), ...links];
+    const nameOf = (address: LinkOptions["peers"][number]): string =>
+      peerOf(address) ??
+      dialler?.peerAt(address) ??
+      advertised
+        .find((each) => each.replace(/\/p2p\/[^/]+$/, "") === address.toString())
+        ?.split("/")
+        .at(-1) ??
+      address.toString();
+    return this.#options.peers.map(nameOf).filter((name) => name !== host?.node.peerId.toString());
+  }
+
   get isConnecting(): boolean {
     return this.#running !== undefined && (this.#running.dialler.isAdvancing || this.#running.table.isGreeting);
   }

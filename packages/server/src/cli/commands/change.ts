@@ -180,6 +180,8 @@ async function typeOf(
     return (await client.request<GroupBody>("GET", groupPath(id))).type;
   } catch (error) {
     if (isDeleted(error) && recreate !== true) throw deleted(id, error);
+    // A node without its data takes plain writes, but a guessed type could conflict with the real one.
+    if (asked !== undefined && error instanceof CliError && error.code === "NOT_READY") return asked;
     if (!isDeleted(error) && !(error instanceof CliError && error.code === "UNKNOWN_GROUP")) throw error;
   }
   if (asked !== undefined) return asked;

@@ -27,12 +27,13 @@ test("no backup of an incomplete first copy reports success", { tags: "deep" }, 
 
   const options = { to: join(data, "backups"), intervalMs: 3_600_000, keep: 1, keepDays: 1 };
   await using schedule = await BackupSchedule.start(options, { data, node, storage, log() {}, trial: trialRestore });
-  await expect(schedule.run()).rejects.toThrow("first copy is incomplete");
+  await expect(schedule.run()).rejects.toThrow("catching up for the first time");
   await writeFile(join(data, "token"), TOKEN, { mode: 0o600 });
   const streams = { out() {}, err() {}, isTerminal: false, isErrTerminal: false };
   expect(await run(["backup", join(data, "manual"), "--url", gateway.url, "--data", data], streams)).toBe(8);
   await gateway.close();
   await node.close();
   expect(await run(["backup", join(data, "manual"), "--data", join(data, "node")], streams)).toBe(8);
-  expect((await readdir(data)).toSorted()).toEqual(["manual", "manual.incomplete", "node", "token"]);
+  expect(await run(["groups", "--data", join(data, "node")], streams)).toBe(8);
+  expect((await readdir(data)).toSorted()).toEqual(["manual.incomplete", "node", "token"]);
 });

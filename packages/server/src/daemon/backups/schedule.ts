@@ -141,11 +141,7 @@ export class BackupSchedule implements Backups, AsyncDisposable {
     const { signal } = this.#closing;
     const internals = new NodeInternals(node);
     // As the newest file of a shared location, a partial backup would be the one that gets restored.
-    if (internals.isCopying())
-      throw new ServerError(
-        "NOT_READY",
-        "this member's first copy is incomplete; wait until it is ready, or back up another member",
-      );
+    await internals.completeness.reach(signal);
     const unfinished = node.conditions().find(({ damage }) => damage === "unfinished");
     if (unfinished !== undefined) throw new ServerError("NOT_READY", unfinished.message);
     const location = await backupLocation(this.#options.to);

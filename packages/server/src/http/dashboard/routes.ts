@@ -114,7 +114,7 @@ export function dashboardRoutes(
   app.get<{ Querystring: GroupsQuery }>(
     "/v1/dashboard/groups",
     {
-      config: { needs: NEEDS },
+      config: { needs: NEEDS, needsAllData: true },
       schema: {
         summary: "Groups that match, in any order, page by page",
         tags: TAGS,

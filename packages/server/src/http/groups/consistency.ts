@@ -83,11 +83,15 @@ export class Consistency {
     grant.checkValid();
   }
 
-  /** Call it before a request relies on the absence of a group. A member that is catching up asks its peers, and may fail with `TIMEOUT`. */
+  /**
+   * Call it before a request relies on the absence of a group, or of something in it. A member that is catching up asks its peers, and
+   * may fail with `TIMEOUT`. One that lacks its data fails with `NOT_READY`, unless a peer that has it answers.
+   */
   async confirmAbsence(id: GroupId, grant: Grant): Promise<void> {
     const context = this.#context;
-    const absent = new NodeInternals(context.node).absentGroups;
-    if (absent?.isBehind !== true || !absent.isInDoubt(id)) return;
+    const { absentGroups: absent, completeness } = new NodeInternals(context.node);
+    if (absent === undefined) return completeness.check();
+    if (!completeness.lacksData && !(absent.isBehind && absent.isInDoubt(id))) return;
     await withDeadline(context, this.#timeoutMs, (signal) => absent.fetch(id, signal));
     grant.checkValid();
   }

@@ -1,7 +1,7 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId, parseGroupId } from "@coppice/storage";
 import { type GroupStatus, type Node, type Replica, ReplicationError, allows } from "@coppice/replication";
-import type { UserWrites } from "@coppice/replication/internal";
+import { NodeInternals, type UserWrites } from "@coppice/replication/internal";
 import type { Grant } from "../../auth/grant.ts";
 import type { Members } from "../../members/members.ts";
 import { withSharedTimeout } from "../../shared-timeout.ts";
@@ -48,10 +48,11 @@ export function mayEdit({ adminGroups }: Pick<RouteContext, "adminGroups">, gran
   return allows(grant.levelOf(id), "write") && (!isOfAdmins || grant.permits("admin"));
 }
 
-/** A group that lives here, by the text form of its id. Fails with `INVALID_GROUP_ID`, `UNKNOWN_GROUP`, `GROUP_DELETED`. */
+/** A group that lives here, by the text form of its id. Fails with `INVALID_GROUP_ID`, `UNKNOWN_GROUP`, `GROUP_DELETED`, `NOT_READY`. */
 export function findGroup(context: RouteContext, text: string): GroupStatus {
   const id = parseGroupId(text);
   const status = context.node.group(id);
+  if ((status?.phase ?? "deleted") === "deleted") new NodeInternals(context.node).completeness.check();
   if (status === undefined) throw unknownGroup(id);
   if (status.phase === "deleted") throw wasDeleted(text);
   return status;

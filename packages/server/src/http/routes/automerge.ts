@@ -36,6 +36,7 @@ export function automergeRoutes(app: FastifyInstance, context: RouteContext, dom
       websocket: true,
       // Each document is in the same domain, which each message is checked for.
       config: {
+        needsAllData: true,
         needs: { scope: "read", over: "any", user: "any" },
         takesTokenInQuery: true,
         isSocket: true,

@@ -115,6 +115,7 @@ function updateRoute(app: FastifyInstance, context: RouteContext): void {
       const id = parseGroupId(request.params.id);
       const consistency = new Consistency(context, request.headers);
       await consistency.reach(id, request.grant);
+      await consistency.confirmAbsence(id, request.grant);
       const { digest, write } = await conditionally(context, id, request.headers, () => apply(context, request));
       consistency.answer(reply, () => write.sessionToken);
       return write.result === undefined ? { digest } : { digest, warning: write.result };

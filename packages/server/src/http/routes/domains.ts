@@ -28,7 +28,7 @@ export function domainRoutes(app: FastifyInstance, context: RouteContext): void 
   app.get(
     "/v1/domains",
     {
-      config: { needs: { scope: "read", over: "node" } },
+      config: { needs: { scope: "read", over: "node" }, needsAllData: true },
       schema: {
         summary: "The domains that are configured or have groups, by name",
         tags: ["node"],

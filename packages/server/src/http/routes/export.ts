@@ -9,7 +9,7 @@ import { partialObject } from "../server/schemas.ts";
 import { parseGroupPrefix } from "../../group-prefix.ts";
 
 interface ExportRequest {
-  readonly Querystring: { readonly prefix?: string; readonly history?: string };
+  readonly Querystring: { readonly prefix?: string; readonly history?: string; readonly incomplete?: string };
 }
 
 /** Online backups. */
@@ -25,6 +25,7 @@ export function exportRoutes(app: FastifyInstance, context: RouteContext, storag
         querystring: partialObject({
           prefix: { type: "string", description: "Only groups below, as in `GET /v1/groups`" },
           history: { type: "string", enum: ["true", "false"], description: "Include the history in the journals" },
+          incomplete: { type: "string", enum: ["true", "false"], description: "Export a node that lacks its data" },
         }),
         response: { 200: { type: "string", description: "For `coppice import` and `coppice restore`" } },
         produces: ["application/octet-stream"],
@@ -38,8 +39,8 @@ export function exportRoutes(app: FastifyInstance, context: RouteContext, storag
       const history = query.history === "true";
       const selection = prefix === undefined ? {} : { prefix };
       const internals = new NodeInternals(context.node);
-      // No refusal: after the loss of its peers, this part is all that can be saved.
-      if (internals.isCopying()) void reply.header("first-copy", "incomplete");
+      // After the loss of its peers, this part is all that can be saved.
+      if (query.incomplete !== "true") await internals.completeness.reach(context.closing);
       const chunks = internals.export(checkedSource(storage, context, grant), {
         ...selection,
         history,

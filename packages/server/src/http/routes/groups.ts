@@ -90,7 +90,7 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
   app.get<{ Querystring: ListQuery }>(
     "/v1/groups",
     {
-      config: { needs: { scope: "read", over: "any", user: "any" } },
+      config: { needs: { scope: "read", over: "any", user: "any" }, needsAllData: true },
       schema: {
         summary: "The groups of this node, by id, in pages",
         tags: ["groups"],

@@ -43,7 +43,7 @@ export function presenceRoutes(app: FastifyInstance, context: RouteContext): voi
   app.get<{ Params: { readonly id: string } }>(
     "/v1/groups/:id/presence",
     {
-      config: { needs: { scope: "read", over: "group" } },
+      config: { needs: { scope: "read", over: "group" }, needsAllData: true },
       schema: {
         summary: "The presence states of a group, from all nodes",
         tags: ["groups"],

@@ -37,7 +37,7 @@ export function socketRoutes(app: FastifyInstance, context: RouteContext, hub: W
   app.get(
     "/v1/watch",
     {
-      config: { needs: { scope: "read", over: "any", user: "any" }, isSocket: true },
+      config: { needs: { scope: "read", over: "any", user: "any" }, isSocket: true, needsAllData: true },
       websocket: true,
       schema: {
         summary: "A WebSocket that watches groups; the token may also be the subprotocol `bearer.TOKEN`",

@@ -57,7 +57,7 @@ export function viewRoutes(app: FastifyInstance, context: RouteContext, views: V
   app.post(
     "/v1/reloads",
     {
-      config: { needs: { scope: "admin", over: "node" } },
+      config: { needs: { scope: "admin", over: "node" }, needsAllData: true },
       schema: {
         summary: "Runs the loaders of all views again; calls get the new data once all have succeeded",
         tags: ["views"],
@@ -70,11 +70,16 @@ export function viewRoutes(app: FastifyInstance, context: RouteContext, views: V
       return reply.code(204).send();
     },
   );
+  callRoute(app, context, views, sessions);
+  sessionRoutes(app, sessions);
+}
+
+function callRoute(app: FastifyInstance, context: RouteContext, views: Views, sessions: Sessions): void {
   app.post<CallRequest>(
     "/v1/views/:name",
     {
       // The view says whether it needs more.
-      config: { needs: { scope: "read", over: "any" } },
+      config: { needs: { scope: "read", over: "any" }, needsAllData: true },
       schema: {
         summary: "Calls a view",
         tags: ["views"],
@@ -86,6 +91,7 @@ export function viewRoutes(app: FastifyInstance, context: RouteContext, views: V
     async (request, reply) => {
       const { body, params, grant } = request;
       const view = views.get(params.name);
+      await views.prepare(context.closing);
       checkPermission(view, grant);
       const session = body.session === undefined ? undefined : sessions.use(body.session);
       if (view.scope === "session" && session === undefined) {
@@ -116,7 +122,6 @@ export function viewRoutes(app: FastifyInstance, context: RouteContext, views: V
       return { result };
     },
   );
-  sessionRoutes(app, sessions);
 }
 
 function sessionRoutes(app: FastifyInstance, sessions: Sessions): void {

@@ -45,7 +45,7 @@ function groupRoute(app: FastifyInstance, context: RouteContext, hub: WatchHub):
     "/v1/groups/:id/watch",
     {
       exposeHeadRoute: false,
-      config: { needs: { scope: "read", over: "group" } },
+      config: { needs: { scope: "read", over: "group" }, needsAllData: true },
       schema: {
         summary: "Server-sent events: the value now and after each change; `Last-Event-ID` resumes",
         tags: ["groups"],
@@ -87,7 +87,7 @@ function manyRoute(app: FastifyInstance, context: RouteContext, hub: WatchHub): 
     "/v1/watches",
     {
       exposeHeadRoute: false,
-      config: { needs: { scope: "read", over: "any", user: "any" } },
+      config: { needs: { scope: "read", over: "any", user: "any" }, needsAllData: true },
       schema: {
         summary: "Server-sent events of several groups or prefixes, including future groups",
         tags: ["groups"],

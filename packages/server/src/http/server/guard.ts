@@ -80,6 +80,8 @@ declare module "fastify" {
     readonly isSocket?: boolean;
     /** Whether its WebSocket accepts `permessage-deflate`. Its messages must not hold credentials. */
     readonly compresses?: boolean;
+    /** Whether it is refused while the node lacks its data; see `incomplete.ts`. */
+    readonly needsAllData?: boolean;
     /** Whether it is a file of the dashboard and not part of the interface. */
     readonly isAsset?: boolean;
     /** Whether the token may also stand in the URL, for clients that can send it nowhere else. */
@@ -93,8 +95,7 @@ declare module "fastify" {
 
 const ALLOWED_HEADERS =
   "authorization, content-type, idempotency-key, if-match, if-none-match, last-event-id, session-token";
-const EXPOSED_HEADERS =
-  "etag, idempotent-replayed, node-avoid, node-draining, retry-after, session-token, session-token-dropped";
+const EXPOSED_HEADERS = "etag, idempotent-replayed, node-avoid, node-draining, retry-after, session-token";
 const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD"]);
 /** What an unknown route needs: any valid token, and the answer is `NOT_FOUND`. */
 const NEED_OF_NOTHING: Need = { scope: "read", over: "any", user: "any" };
@@ -108,6 +109,7 @@ export function addGuard(app: FastifyInstance, options: GuardOptions): BatchGuar
   const failures = new RateLimiter(limits.failuresPerMinute, 60_000);
   const hostWarnings = new RateLimiter(1, 60_000);
   const users = new Users(options.node);
+  const { completeness } = new NodeInternals(options.node);
   app.addHook("onClose", async () => users.close());
   const admit = (request: FastifyRequest, grant: Grant | undefined): void => {
     request.grant = grant ?? refuseToken(request, failures);
@@ -116,6 +118,8 @@ export function addGuard(app: FastifyInstance, options: GuardOptions): BatchGuar
   const findSession = (secret?: string): Grant | undefined =>
     secret === undefined ? undefined : options.sessions.find(secret);
   const admitUser = async (request: FastifyRequest, { raw }: FastifyReply, token: string, needs: Need) => {
+    // The rights of users may be among what is missing. Strangers are not told what that is.
+    if (completeness.lacksData) await completeness.reach(undefined).catch(() => Promise.reject(lacksData()));
     admit(request, await users.identify(token, request, (fn) => raw.once("close", () => fn(raw.statusCode))));
     await authorizeUser(request, needs, groupOf(request), options);
     checkForm(request);
@@ -197,6 +201,9 @@ function batchGuard(options: GuardOptions, users: Users, rates: RequestRates): B
     },
   };
 }
+
+const lacksData = (): ServerError =>
+  new ServerError("NOT_READY", "this node does not have its data yet; send the request to another");
 
 function checkForm(request: FastifyRequest): void {
   // An unknown route is answered with `NOT_FOUND`, whatever the body.

@@ -43,15 +43,15 @@ test(
   { tags: "deep" },
   async () => {
     const network = createMemoryNetwork();
-    const dialling = Object.defineProperty(network.transport("new"), "approach", { value: "dials" });
+    const dialling = Object.assign(network.transport("new"), { approach: "dials", namedPeers: ["other"] });
     const { node, call, gateway } = await serve({}, { transport: dialling });
-    const message = expect.stringContaining("has never reached the peers");
+    const message = expect.stringContaining("it waits for other");
     expect(node.conditions()).toMatchObject([{ kind: "copying", blocksReadiness: true, message }]);
     expect(await call("GET", "/v1/ready")).toMatchObject({ status: 503, headers: { "node-avoid": "unready" } });
     const socket = new WebSocket(`${gateway.url}/v1/watch`, { headers: { authorization: `Bearer ${TOKEN}` } });
-    onTestFinished(() => socket.terminate());
-    const [[response]] = await Promise.all([once(socket, "upgrade"), once(socket, "open")]);
-    expect(response.headers["node-avoid"]).toBe("unready");
+    const [request, response] = await once(socket, "unexpected-response");
+    request.destroy();
+    expect(response).toMatchObject({ statusCode: 503, headers: { "node-avoid": "unready" } });
     await serve({}, { transport: network.transport("other") });
     await node.connect("memory:/other");
     await expect.poll(async () => (await call("GET", "/v1/ready")).status).toBe(200);
