@@ -64,6 +64,8 @@ export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
     "ownBeyond(vector)",
   ),
   bug("a peer that is copying counts as a source", "first copy", "core/membership/first-copy", "hops + 1", "HOPS_MAX"),
+  bug("a named peer is not awaited", "first copy", "core/membership/first-copy", "[...sources, ...named]", "sources"),
+  bug("an incomplete member answers", "invented absence", "roles/member/completeness", "lack !== undefined", "false"),
   bug(
     "the phase is stored ahead of the groups",
     "first copy",

@@ -12,7 +12,8 @@ test("members join, drain, leave and are removed, with restarts in every phase",
   const report = simulate("--membership", "--from", String(firstSeed()), "--seeds", "200");
   expect(report).toContain("200 of 200 seeds, 0 violations");
   const restarts = ["new", "copying", "member", "leaving", "left", "removed"].map((phase) => `restart while ${phase}`);
-  for (const what of ["drained", "left", "removed", ...restarts]) expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
+  for (const what of ["drained", "left", "removed", "replacements", "find while copying", ...restarts])
+    expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
 });
 
 test("the deletions of paired devices spare exactly the work that they have not seen", () => {

@@ -2,7 +2,7 @@
 import { gCounter } from "@coppice/crdt";
 import type { Node } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
-import type { GroupId } from "@coppice/storage";
+import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { sleep } from "../fleet/virtual-time.ts";
 import { MAP, type Site, addAll } from "./site.ts";
 import type { MembershipWorld } from "./world.ts";
@@ -30,6 +30,38 @@ export async function write(world: MembershipWorld, site: Site, node: Node, id?:
   if (site.node === node) addAll(site.acknowledged, held);
 }
 
+/** `AbortSignal.timeout` runs on real time. */
+function timeout(ms: number): AbortSignal {
+  const controller = new AbortController();
+  setTimeout(() => controller.abort(), ms);
+  return controller.signal;
+}
+
+/** A member may refuse these questions, or wait. */
+async function ask(world: MembershipWorld, site: Site, node: Node): Promise<void> {
+  const { oracles, random } = world;
+  const id = random.pick(GROUPS);
+  const [key, how] = [encodeGroupId(id), random.pick(["find", "listGroups", "isCompared"])];
+  // Longer than a member waits before it refuses.
+  const signal = timeout(3 * WAIT_MS);
+  world.count(`${how} while ${node.phase}`, site.name);
+  let holds: (key: string) => boolean;
+  if (how === "find") {
+    const exists = await node.find(id, { signal });
+    holds = (each) => each !== key || exists;
+  } else if (how === "listGroups") {
+    const keys = (await node.listGroups({ signal })).map((group) => encodeGroupId(group.id));
+    holds = (each) => keys.includes(each);
+  } else {
+    using replica = await (id === GROUPS.at(-1) ? node.open(id, MAP) : node.open(id, gCounter));
+    await replica.synced({ signal });
+    const { isCompared, events } = replica.status;
+    const founded = new Map([...oracles.foundation].filter(([each]) => each === key));
+    holds = (each) => each !== key || !isCompared || (events > 0 && site.lacks(founded) === undefined);
+  }
+  if (site.node === node) oracles.answered(site, how, holds);
+}
+
 async function restart(world: MembershipWorld, site: Site, node: Node): Promise<void> {
   const how = world.random.pick(site.isEphemeral ? ["kill"] : ["kill", "kill", "power cut", "close"]);
   if (site.node !== node) return;
@@ -42,14 +74,9 @@ async function restart(world: MembershipWorld, site: Site, node: Node): Promise<
 }
 
 async function drain(world: MembershipWorld, site: Site, node: Node): Promise<void> {
-  const [internals, controller, acknowledged] = [
-    new NodeInternals(node),
-    new AbortController(),
-    new Map(site.acknowledged),
-  ];
-  setTimeout(() => controller.abort(), WAIT_MS);
+  const [internals, acknowledged] = [new NodeInternals(node), new Map(site.acknowledged)];
   const { unreplicated } = await internals.drain({
-    signal: controller.signal,
+    signal: timeout(WAIT_MS),
     missing: () => internals.membership.absent(),
     writesEnded: () => node.sync(),
     onProgress() {},
@@ -61,6 +88,21 @@ async function drain(world: MembershipWorld, site: Site, node: Node): Promise<vo
     acknowledged,
     world.sites.filter((other) => other !== site && !other.isEphemeral),
   );
+}
+
+/** An operator stops the members in turn, and the next one takes a write before its own drain. */
+async function drainInTurn(world: MembershipWorld, site: Site, node: Node): Promise<void> {
+  await drain(world, site, node);
+  // The comparison that ends a drain.
+  await sleep(200);
+  const next = world.staying().find((other) => other !== site && other.node !== undefined);
+  const nextNode = next?.node;
+  if (site.node !== node || next === undefined || nextNode === undefined) return;
+  site.kill();
+  world.run(sleep(world.random.between(300, 1000)).then(() => world.start(site)));
+  await sleep(100);
+  await write(world, next, nextNode);
+  await drain(world, next, nextNode);
 }
 
 async function leave(world: MembershipWorld, site: Site, node: Node): Promise<void> {
@@ -128,12 +170,14 @@ async function fillDisk(world: MembershipWorld, site: Site): Promise<void> {
 
 export const ACTIONS: readonly Action[] = [
   [5, "write", write],
+  [5, "ask", ask],
   [4, "join", (world, site) => world.join(site)],
   [4, "restart", restart],
   [2, "cut", cut],
   [1, "dial", async (world, site) => void (site.isOfCluster && world.random.pick(world.sites).dial(site.name))],
   [1, "full disk", fillDisk],
   [1, "drain", drain],
+  [1, "drain in turn", drainInTurn],
   [2, "leave", leave],
   [1, "remove", remove],
 ];

@@ -47,7 +47,7 @@ class FeedWorld extends MembershipWorld {
     ...[...TABLES, LEASES].map(({ name }) => [name]),
   ];
   protected override readonly actions: readonly Action[] = [
-    ...ACTIONS.filter(([, name]) => name !== "write"),
+    ...ACTIONS.filter(([, name]) => !["write", "ask", "drain in turn"].includes(name)),
     [5, "card", (_, site, node) => this.#writeRow(site, node, CARDS)],
     [8, "service", (_, site, node) => this.#writeRow(site, node, SERVICES)],
     [2, "session", (_, site, node) => this.#writeRow(site, node, SESSIONS)],

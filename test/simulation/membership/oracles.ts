@@ -37,6 +37,12 @@ export class MembershipOracles {
     if (lost !== undefined) this.violate("first copy", `${site.name} is a member without ${lost}`);
   }
 
+  /** A member has answered a question about what exists. No world deletes a group of the foundation. */
+  answered(site: Site, how: string, holds: (key: string) => boolean): void {
+    const key = [...this.foundation.keys()].find((each) => !holds(each));
+    if (key !== undefined) this.violate("invented absence", `${site.name} denies ${key} in ${how}`);
+  }
+
   /** `caughtUp` has found that nothing is missing of the peers that are linked now. */
   caughtUp(site: Site, linked: readonly string[]): void {
     for (const [peer, { last }] of this.#meetings.get(site) ?? []) {

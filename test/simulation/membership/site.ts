@@ -27,6 +27,8 @@ export class Site {
   readonly name: string;
   readonly isEphemeral: boolean;
   readonly dials: Set<string> = new Set();
+  /** Those of them that its settings name. */
+  readonly named: Set<string> = new Set();
   /** The removals that it has heard of. They stand for the roll. */
   readonly banned: Set<string> = new Set();
   disk: SimulatedDisk = new SimulatedDisk();
@@ -40,6 +42,7 @@ export class Site {
   /** Whether it has the durability `log`, in place of the default. */
   readonly hasLog: boolean;
   isFounder = false;
+  hasMetCluster = false;
   /** Those that may have lost something. */
   powerCuts = 0;
   hadFullDisk = false;
@@ -58,18 +61,24 @@ export class Site {
     this.hasLog = environment.random.chance(LOG_SHARE);
   }
 
-  get #storedPhase(): string | undefined {
+  get #stored(): { readonly phase: string; readonly groups: number } | undefined {
     const record = this.disk.secrets.get("first-copy");
-    return record && (JSON.parse(Buffer.from(record).toString()) as { phase: string }).phase;
+    return record && (JSON.parse(Buffer.from(record).toString()) as { phase: string; groups: number });
   }
 
-  /** Two new members that meet only each other would found a second cluster. */
+  /** Whether it has met the cluster, unlike new members that have met only each other. */
   get isOfCluster(): boolean {
-    return this.isFounder || (this.#storedPhase ?? "new") !== "new";
+    return (
+      this.isFounder || (this.hasMetCluster && (this.#stored?.groups ?? 0) > 0) || this.#stored?.phase === "member"
+    );
   }
 
   get isSettled(): boolean {
-    return !this.isEphemeral && this.node?.phase === "member" && this.#storedPhase === "member";
+    return !this.isEphemeral && this.node?.phase === "member" && this.#stored?.phase === "member";
+  }
+
+  addPeers(...peers: readonly Site[]): void {
+    for (const { name } of peers) for (const names of [this.dials, this.named]) names.add(name);
   }
 
   async start(): Promise<Node> {
@@ -140,7 +149,8 @@ export class Site {
       },
     };
     const approach = this.#environment.approach ?? (this.dials.size > 0 ? "dials" : "waits");
-    return Object.assign(network.transport(this.name), { bans, approach });
+    const transport = Object.assign(network.transport(this.name), { bans, approach });
+    return Object.defineProperty(transport, "namedPeers", { get: () => [...this.named] });
   }
 
   #watched(store: GroupStorage): GroupStorage {

@@ -74,6 +74,7 @@ export class MembershipWorld implements SiteEnvironment {
     this.count("link", `${site.name} to ${peer}`);
     const other = this.#site(peer);
     this.oracles.linked(site, other);
+    site.hasMetCluster ||= other.isOfCluster;
     for (const name of other.banned) this.tellBan(site, name);
   }
 
@@ -114,12 +115,26 @@ export class MembershipWorld implements SiteEnvironment {
     return site;
   }
 
-  /** The source may itself be copying. */
+  /** The source may itself be copying, or have met nobody. */
   async join(source: Site): Promise<void> {
-    if (this.sites.length >= SITES_MAX || !source.isOfCluster) return;
+    if (this.sites.length >= SITES_MAX) return;
     const site = this.#add(this.random.chance(0.15));
-    site.dials.add(source.name);
+    site.addPeers(source);
     await this.start(site);
+  }
+
+  /** Two empty members name each other and a source that they cannot reach for a while. */
+  async replace(source: Site): Promise<void> {
+    if (this.sites.length + 2 > SITES_MAX) return;
+    const [first, second] = [this.#add(false), this.#add(false)];
+    first.addPeers(source, second);
+    second.addPeers(first, ...(this.random.chance(0.5) ? [source] : []));
+    this.count("replacements", `${first.name} and ${second.name}`);
+    for (const { name } of [first, second]) this.network.partition(name, source.name);
+    await Promise.all([this.start(first), this.start(second)]);
+    await sleep(this.random.between(200, 3000));
+    for (const { name } of [first, second])
+      if (!this.banned.has(name) && !this.banned.has(source.name)) this.network.heal(name, source.name);
   }
 
   async start(site: Site): Promise<Node> {
@@ -147,14 +162,14 @@ export class MembershipWorld implements SiteEnvironment {
     const founders = Array.from({ length: this.random.pick([1, 1, 1, 2, 3]) }, () => this.#add(false));
     for (const [index, site] of founders.entries()) {
       site.isFounder = true;
-      if (founders.length > 1) site.dials.add(`n${(index + 1) % founders.length}`);
+      if (founders.length > 1) site.addPeers(founders[(index + 1) % founders.length] as Site);
       const node = await this.start(site);
       const own = founders.length > 1 ? GROUPS.slice(0, this.random.int(3)) : GROUPS;
       await Promise.all(own.map((id) => write(this, site, node, id)));
       if (founders.length > 1) continue;
       await node.sync();
       addAll(this.oracles.foundation, site.acknowledged);
-      await this.join(site);
+      await (this.random.chance(0.3) ? this.run(this.replace(site)) : this.join(site));
     }
   }
 
@@ -174,15 +189,20 @@ export class MembershipWorld implements SiteEnvironment {
     return { violation: this.oracles.violation, counts: this.#counts };
   }
 
-  /** The operator links the members whose neighbours have gone. */
+  /** The operator links the members whose neighbours have gone, and takes those out of the settings. */
   async #calm(): Promise<void> {
     for (const end = performance.now() + this.calmMs; this.oracles.violation === undefined; await sleep(200)) {
       const hub = this.#hub();
       for (const site of this.staying()) if (hub !== undefined && !site.dials.has(hub.name)) void site.dial(hub.name);
+      for (const site of this.staying()) if (site.isOfCluster) this.#unname(site);
       const unrest = await this.unrest();
       if (unrest === undefined) return;
       if (performance.now() >= end) this.oracles.violate(...unrest);
     }
+  }
+
+  #unname(site: Site): void {
+    for (const name of site.named) if (!this.staying().includes(this.#site(name))) site.named.delete(name);
   }
 
   #hub(): Site | undefined {
