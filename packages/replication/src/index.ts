@@ -72,12 +72,7 @@ export type { GroupStatus } from "./node/replica/group-status.ts";
 export { type Change, type Replica, type ReplicaOf, type SubscribeOptions } from "./node/replica/replica.ts";
 export type { Layered } from "./node/replica/layer.ts";
 export { OpenWrite, watchKeys } from "./node/replica/open-write.ts";
-export {
-  SESSION_TOKEN_BYTES_MAX,
-  extendSessionToken,
-  mergeSessionTokens,
-  sessionTokenConcerns,
-} from "./node/replica/session-token.ts";
+export { SESSION_TOKEN_BYTES_MAX, mergeSessionTokens, sessionTokenConcerns } from "./node/replica/session-token.ts";
 export {
   type DiscoverySource,
   FRAME_BYTES_MAX,

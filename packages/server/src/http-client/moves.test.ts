@@ -151,6 +151,23 @@ test("a removal whose write is only at a dead node fails once, and says why", as
   expect(await client.write("m", remove("job"))).toMatchObject({ results: [false] });
 });
 
+test("calls follow a write and a deletion after more writes than the client remembers", async () => {
+  const { b, client, silence, cut } = await cluster({ batch: true });
+  await client.write("gone", { ...set("old", 1), ack: { replicas: 2 } });
+  silence();
+  await client.write("m", set("job", 1));
+  await client.delete("gone");
+  for (let round = 0; round < 3; round++) {
+    const operations = Array.from({ length: 10_000 }, (_, key) => ({ op: "set", args: [`${round} ${key}`, 1] }));
+    await client.write("other", { type: "lwwmap", operations });
+  }
+  await cut();
+  await client.write("later", { ...set("x", 1), ack: { replicas: 1 } });
+  expect(await valueAt(b)).toEqual({ old: 1 });
+  expect(await client.write("m", remove("job"))).toMatchObject({ results: [true] });
+  await expect(client.write("gone", set("lost", 1))).rejects.toMatchObject({ code: "GROUP_DELETED" });
+});
+
 test("an empty replacement does not apply a retry that its predecessor has passed on", async () => {
   let successor: Served | undefined;
   let loses = false;

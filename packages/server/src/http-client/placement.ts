@@ -69,6 +69,8 @@ export class Placement {
     const prefersOrigin = needsAll(call) || followsDeletion || order.prefersOrigin === true;
     if (waitMs <= 0 && !prefersOrigin && order.need(latest.type) === "passes") return url;
     call.onHeld?.();
+    const recalled = latest.sessionToken === "" ? await this.#recall(latest, way) : undefined;
+    if (recalled !== undefined) return recalled;
     const has = await this.#has(url, awaited, way, waitMs);
     if (has !== false) return has === true ? url : has;
     if (order.need(latest.type) === "follows") latest.type ??= await this.#typeOf(way);
@@ -88,6 +90,21 @@ export class Placement {
     const cause = `an earlier write of this client to ${call.group} has not reached ${url}`;
     const detail = `${cause}, and ${origin}, which took it, ${whyNot ?? "is cut off"}; bring that node back, or call again to go on without that write`;
     return { code: "TIMEOUT", detail, applied: false, isTransient: true, awaited };
+  }
+
+  /**
+   * Asks the origin of forgotten writes for a token that covers them. Returns the place of the call if there is none. Such writes
+   * are old, so calls do not wait for an origin that is gone.
+   */
+  async #recall(write: OwnWrite, way: Way): Promise<string | undefined> {
+    const { whyNot } = await this.#nodes.ask(write.url, way.signal);
+    const found = whyNot === undefined ? await this.#describe(write.url, way, {}, CHECK_MS_MIN, "/value") : undefined;
+    if (found !== undefined && "body" in found) write.sessionToken = found.headers.get("session-token") ?? "";
+    // A deleted or unreadable group has no token, but its origin can answer the call.
+    else if (found !== undefined && found.code !== "UNKNOWN_GROUP" && !found.isTransient) return write.url;
+    if (write.sessionToken !== "") return undefined;
+    if (!way.signal.aborted) write.isAbandoned = true;
+    return way.url;
   }
 
   /** Writes that have passed those of the origin are only at other nodes. */
@@ -128,12 +145,18 @@ export class Placement {
     return "body" in found ? (found.body as { readonly type?: string }).type : undefined;
   }
 
-  #describe(url: string, { call, signal }: Way, headers: Call["headers"], timeoutMs: number): Promise<Outcome> {
+  #describe(
+    url: string,
+    { call, signal }: Way,
+    headers: Call["headers"],
+    timeoutMs: number,
+    route: string = "",
+  ): Promise<Outcome> {
     const { group, state } = call;
     const silenceMs = Math.max(call.silenceMs, 2 * SPREAD_MS);
     return this.#attempt(
       url,
-      { group, path: pathOf(group) + queryOf({ timeoutMs }), headers, state, silenceMs },
+      { group, path: pathOf(group) + route + queryOf({ timeoutMs }), headers, state, silenceMs },
       signal,
     );
   }

@@ -9,7 +9,7 @@ import { ReplicationError } from "../../error.ts";
 import { invalid } from "../../basics/option-checks.ts";
 import type { PeerId } from "../../transport.ts";
 import { type WaitEnvironment, waitFor } from "../../basics/waiting.ts";
-import { decodeSessionToken } from "./session-token.ts";
+import { decodeSessionToken, holdersOf } from "./session-token.ts";
 import { whoAnswered } from "./write.ts";
 
 /** Names a group that this node may not know. */
@@ -18,6 +18,8 @@ export type GroupName = Pick<Group, "id" | "key" | "domain">;
 export interface BarrierEnvironment extends WaitEnvironment {
   /** The members of the group's domain but this one, and how many there are. Throws `NO_MEMBERSHIP`. */
   roster(group: GroupName): { readonly others: readonly PeerId[]; readonly size: number };
+  /** Whom to ask in place of the holders that a session token names. Default: those. */
+  holders?(group: GroupName, named: readonly string[]): readonly PeerId[];
 }
 
 interface Deadline {
@@ -27,7 +29,7 @@ interface Deadline {
 
 /** What a call must see of a group. */
 export interface ReadDemand extends Deadline {
-  readonly sessionToken: string | undefined;
+  readonly sessionTokens: readonly string[];
   readonly from: number | "majority" | "all" | undefined;
 }
 
@@ -46,9 +48,10 @@ export class ReadBarrier {
   /** Resolves once everything is here that a session token covers. Rejects with `INVALID_TOKEN` or `TIMEOUT`. */
   async atLeast(token: string, deadline: Deadline): Promise<void> {
     const [core, name] = [this.#core, this.#name];
-    const point = decodeSessionToken(token).get(name.key);
+    const points = decodeSessionToken(token);
+    const point = points.get(name.key);
     checkAborted(deadline.signal);
-    if (point === undefined) return;
+    if (point === undefined) return await this.#fromHolders(holdersOf(points), deadline);
     // Such a token names only some of its events.
     const peers = point.vector.get(ALL_ACTORS) > 0 ? core.peersOf(name).filter((peer) => !peer.isTransient).length : 0;
     if (peers > 0) await this.from(peers, deadline);
@@ -59,6 +62,24 @@ export class ReadBarrier {
       begin: (done) => core.reach(name, point, done),
       late: () => this.#behind(point, deadline.timeoutMs),
     });
+  }
+
+  /** The token may have omitted this group. */
+  async #fromHolders(named: readonly string[], deadline: Deadline): Promise<void> {
+    const among = new Set(named.length === 0 ? [] : (this.#environment.holders?.(this.#name, named) ?? named));
+    if (among.size === 0) return;
+    let handle: ReadHandle | undefined;
+    const begin = (done: () => void): (() => void) => {
+      handle = this.#core.readFrom(this.#name, { replicas: among.size, among }, done);
+      return handle.cancel;
+    };
+    const late = (): Error => {
+      const subject = `the session token is too full to name group ${formatGroupId(this.#name.id)}`;
+      const who = Array.from(among, (id) => id || "every member").join(", ");
+      const message = `${subject}, and a read from ${who} was not done within ${deadline.timeoutMs} ms; ${whoAnswered(handle)}`;
+      return new ReplicationError("TIMEOUT", message);
+    };
+    await waitFor({ ...deadline, environment: this.#environment, begin, late });
   }
 
   #behind({ epoch, vector }: Point, timeoutMs: number): ReplicationError {

@@ -69,18 +69,18 @@ export class FleetRole extends MemberRole {
   }
 
   /** The database has all that any server has committed. A session may name a write whose commit is still under way. */
-  override async catchUp(id: GroupId, { sessionToken, timeoutMs, signal }: ReadDemand): Promise<void> {
+  override async catchUp(id: GroupId, { sessionTokens, timeoutMs, signal }: ReadDemand): Promise<void> {
     const { driver, fleet } = this;
     const key = encodeGroupId(id);
-    const point = sessionToken === undefined ? undefined : decodeSessionToken(sessionToken).get(key);
+    const points = sessionTokens.flatMap((token) => decodeSessionToken(token).get(key) ?? []);
     const endAt = performance.now() + timeoutMs;
     // The request has just looked the group up.
     await fleet.found(() => fleet.lookUp(key, false, signal));
-    if (point === undefined) return;
+    if (points.length === 0) return;
     for (;;) {
       const group = driver.core.groups.get(key);
       if (group?.isLoading === true) await tryToLoad(driver, group, signal);
-      if (isReached(group, point)) return;
+      if (points.every((point) => isReached(group, point))) return;
       if (performance.now() >= endAt) {
         const message = `the session's writes to group ${formatGroupId(id)} did not reach the database within ${timeoutMs} ms`;
         throw new ReplicationError("TIMEOUT", message);

@@ -15,7 +15,8 @@ import { Probes } from "../../node/probes.ts";
 import type { NodeHooks } from "../../node/role.ts";
 import type { Roster } from "../../node/settings.ts";
 import type { NodeParts } from "../../node/start-node.ts";
-import { ReadBarrier, type ReadDemand } from "../../node/replica/read-barrier.ts";
+import { type GroupName, ReadBarrier, type ReadDemand } from "../../node/replica/read-barrier.ts";
+import { ANY_HOLDER } from "../../node/replica/session-token.ts";
 import { clientsOf } from "../../clients/serving/protocol.ts";
 import type { Link, PeerId, Transport } from "../../transport.ts";
 import { WAIT_MS } from "../../basics/waiting.ts";
@@ -188,6 +189,20 @@ export class MemberRole extends LocalRole {
     return { others: lasting, size: lasting.length + (counts(this.driver.id) ? size - others.length : 0) };
   }
 
+  /** Any member may have inherited the writes of one that is gone. */
+  holders(group: GroupName, named: readonly string[]): readonly PeerId[] {
+    const { id: self, core, options } = this.driver;
+    if (options.transport === undefined) return [];
+    const { membership } = this.#services.members;
+    const { known } = membership;
+    const present = named.filter((id) => id !== ANY_HOLDER && !known.isRetired(id) && !known.isGone(id));
+    const heirs = present.length < named.length ? [...known.lasting(), ...membership.absent()] : [];
+    return [...present, ...heirs].filter((id) => {
+      const peer = core.peers.get(id);
+      return id !== self && (peer?.hello === undefined || peer.replicates(group));
+    });
+  }
+
   /** A new group has nothing to load, but the writes that follow take memory, and those cannot wait. */
   protected override permit(
     { id, key }: Pick<Group, "id" | "key">,
@@ -279,7 +294,7 @@ export class MemberRole extends LocalRole {
   }
 
   /** Waits for what a call must see of a group that is not open. Rejects as `Replica.readBarrier` does. */
-  async catchUp(id: GroupId, { sessionToken, from, ...deadline }: ReadDemand): Promise<void> {
+  async catchUp(id: GroupId, { sessionTokens, from, ...deadline }: ReadDemand): Promise<void> {
     const { core } = this.driver;
     const key = encodeGroupId(id);
     const group = core.groups.get(key);
@@ -287,7 +302,10 @@ export class MemberRole extends LocalRole {
     else if (group.hasJournalTail || group.phase === "failed") await activate(this.driver, group, deadline.signal);
     const barrier = new ReadBarrier(core, this, { id, key, domain: domainOf(id) });
     await whileSelected(this.driver, key, () =>
-      Promise.all([sessionToken && barrier.atLeast(sessionToken, deadline), from && barrier.from(from, deadline)]),
+      Promise.all([
+        ...sessionTokens.map((token) => barrier.atLeast(token, deadline)),
+        from && barrier.from(from, deadline),
+      ]),
     );
   }
 

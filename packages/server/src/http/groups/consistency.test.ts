@@ -1,6 +1,7 @@
-import { builtinTypes } from "@coppice/crdt";
-import { createMemoryNetwork } from "@coppice/replication";
-import { expect, test } from "vitest";
+import { builtinTypes, gCounter } from "@coppice/crdt";
+import { createMemoryNetwork, mergeSessionTokens } from "@coppice/replication";
+import { memoryStorage } from "@coppice/storage";
+import { describe, expect, test } from "vitest";
 import { type Answer, type Served, serve } from "../gateway.test-support.ts";
 
 const ROSTERS = { words: ["a", "b"] };
@@ -74,29 +75,74 @@ test("reads and writes by majority and by number", async () => {
   expect(await read(a, "other", "?consistency=all")).toMatchObject({ status: 409, body: { code: "NO_MEMBERSHIP" } });
 });
 
-test(
-  "a full session token drops the groups that were unused for the longest time, and reports it",
-  { tags: "deep" },
-  async () => {
-    const a = await serve({ limits: { sessionTokenBytesMax: 200 } });
-    const behind = await serve();
-    const covers = async (token: string, id: string): Promise<boolean> =>
-      (await read(behind, id, "?timeoutMs=0", token)).status === 504;
-    let answer = await increment(a, "notes/often");
-    answer = await increment(a, "notes/0", {}, sessionOf(answer));
-    expect(answer.headers).not.toHaveProperty("session-token-dropped");
-    for (let index = 1; index < 10; index++) {
-      answer = await read(a, "notes/often", "", sessionOf(answer));
-      answer = await increment(a, `notes/${index}`, {}, sessionOf(answer));
-      expect(sessionOf(answer).length).toBeLessThanOrEqual(200);
-    }
-    expect(answer.headers["session-token-dropped"]).toBe("1");
-    const ids = ["notes/9", "notes/often", "notes/8", "notes/0"];
-    expect(await Promise.all(ids.map((id) => covers(sessionOf(answer), id)))).toEqual([true, true, true, false]);
-  },
-);
+describe("a session that has used more groups than its token holds", { tags: "deep" }, () => {
+  const sessionTokenBytesMax = 200;
+  const IDS = Array.from({ length: 12 }, (_, index) => `notes/${index}`);
 
-test("a group that does not fit into a session token is written, and reported as dropped", async () => {
-  const { status, headers } = await increment(await serve({ limits: { sessionTokenBytesMax: 10 } }), "notes/a");
-  expect([status, headers["session-token"], headers["session-token-dropped"]]).toEqual([200, undefined, "1"]);
+  /** Its writes are only at `a`, and `b` has the older value 1. */
+  async function session() {
+    const network = createMemoryNetwork({ redialMs: [20, 200] });
+    const start = (name: string) =>
+      serve(
+        { limits: { sessionTokenBytesMax } },
+        { storage: memoryStorage(), transport: network.transport(name), onNotice() {} },
+      );
+    const [a, b] = [await start("a"), await start("b")];
+    await b.node.connect("memory:/a");
+    await Promise.all([a.node.caughtUp(), b.node.caughtUp()]);
+    const older = sessionOf(await increment(a, "notes/0", { ack: { replicas: 1 } }));
+    for (const id of IDS.slice(1)) await increment(a, id, { ack: { replicas: 1 } });
+    network.partition("a", "b");
+    network.reset("a", "b");
+    let token = "";
+    for (const id of IDS) {
+      token = sessionOf(await increment(a, id, {}, token));
+      expect(token.length).toBeLessThanOrEqual(sessionTokenBytesMax);
+    }
+    return { network, a, b, older, token };
+  }
+
+  test("reads no old value", async () => {
+    const { network, b, token } = await session();
+    for (const id of IDS) expect(await read(b, id, "?timeoutMs=20", token)).toMatchObject({ status: 504 });
+    expect(await increment(b, "notes/0", { timeoutMs: 20 }, token)).toMatchObject({ status: 504 });
+    network.heal();
+    for (const id of IDS) expect(await read(b, id, "?timeoutMs=60000", token)).toMatchObject({ body: { value: 2 } });
+  });
+
+  test("waits for nobody at the node that it has used, or for a group that the token still names", async () => {
+    const { network, a, b, token } = await session();
+    expect(await read(a, "notes/0", "?timeoutMs=0", token)).toMatchObject({ body: { value: 2 } });
+    network.heal();
+    const seen = sessionOf(await read(b, "notes/0", "?timeoutMs=60000", token));
+    await a.node.close();
+    expect(await read(b, "notes/0", "?timeoutMs=0", seen)).toMatchObject({ body: { value: 2 } });
+    expect(await read(b, "notes/1", "?timeoutMs=20", seen)).toMatchObject({ status: 504 });
+    await expect.poll(() => b.node.forgetMember("a")).toBe(true);
+    expect(await read(b, "notes/1", "", seen)).toMatchObject({ status: 200 });
+  });
+
+  test("is not weakened by an older token of an omitted group", async () => {
+    const { a, b, older, token } = await session();
+    const both = `${older}, ${token}`;
+    for (const merged of [both, mergeSessionTokens(older, token), sessionOf(await read(a, "notes/11", "", both))])
+      expect(await read(b, "notes/0", "?timeoutMs=20", merged)).toMatchObject({ status: 504 });
+    using counter = await b.node.open(["notes", "0"], gCounter);
+    await expect(counter.atLeast(token, { timeoutMs: 20 })).rejects.toMatchObject({ code: "TIMEOUT" });
+  });
+});
+
+test("a group that fits into no session token is awaited all the same", async () => {
+  const network = createMemoryNetwork();
+  const start = (name: string) =>
+    serve(
+      { limits: { sessionTokenBytesMax: 10 } },
+      { storage: memoryStorage(), transport: network.transport(name), onNotice() {} },
+    );
+  const [a, b] = [await start("a"), await start("b")];
+  await b.node.connect("memory:/a");
+  await b.node.caughtUp();
+  network.partition("a", "b");
+  const token = sessionOf(await increment(a, "notes/a"));
+  expect(await read(b, "notes/a", "?timeoutMs=20", token)).toMatchObject({ status: 504 });
 });

@@ -1,17 +1,16 @@
 /** Requests that wait first: for what a session has written or seen on any node, or for what other members know. */
-import { ReplicationError, extendSessionToken, mergeSessionTokens, sessionTokenConcerns } from "@coppice/replication";
+import { ReplicationError, mergeSessionTokens, sessionTokenConcerns } from "@coppice/replication";
 import { type GroupId, parseGroupId } from "@coppice/storage";
 import type { GroupStatus } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
 import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
 import type { Exchange } from "../server/exchange.ts";
-import { type HttpLimits, LIMITS } from "../server/limits.ts";
+import { LIMITS } from "../server/limits.ts";
 import { type RouteContext, findGroup, withDeadline } from "./context.ts";
 
 /** The header of requests and answers that carries a session token; several are separated by commas. */
 export const SESSION_HEADER = "session-token";
-const DROPPED_HEADER = "session-token-dropped";
 
 /** Headers of requests that may carry a session. */
 export interface SessionHeaders {
@@ -48,14 +47,15 @@ const GRACE_MS = 1000;
 /** What a request must see of its group before it reads or writes. */
 export class Consistency {
   readonly #context: RouteContext;
-  readonly #token: string;
+  readonly #tokens: readonly string[];
   readonly #from: number | "majority" | "all" | undefined;
   #timeoutMs: number;
+  #hasWaited = false;
 
   /** Throws `INVALID_TOKEN`. */
   constructor(context: RouteContext, headers: SessionHeaders, { consistency = "local", timeoutMs }: ReadQuery = {}) {
     this.#context = context;
-    this.#token = tokenOf(headers);
+    this.#tokens = tokensOf(headers);
     this.#timeoutMs = Math.min(Number(timeoutMs ?? WAIT_MS_DEFAULT), context.waitMsMax);
     if (consistency === "majority" || consistency === "all") this.#from = consistency;
     else this.#from = consistency === "local" ? undefined : Number(consistency);
@@ -72,12 +72,13 @@ export class Consistency {
    */
   async reach(id: GroupId, grant: Grant): Promise<void> {
     const [context, from, timeoutMs] = [this.#context, this.#from, this.#timeoutMs];
-    const sessionToken = this.#token !== "" && sessionTokenConcerns(this.#token, id) ? this.#token : undefined;
-    if (sessionToken === undefined && from === undefined) return;
+    const sessionTokens = this.#tokens.filter((token) => sessionTokenConcerns(token, id));
+    this.#hasWaited = true;
+    if (sessionTokens.length === 0 && from === undefined) return;
     const endAt = performance.now() + timeoutMs;
     // The timeout of the wait itself comes first: its error says what is missing.
     await withDeadline(context, timeoutMs + GRACE_MS, (signal) =>
-      new NodeInternals(context.node).catchUp(id, { sessionToken, from, timeoutMs, signal }),
+      new NodeInternals(context.node).catchUp(id, { sessionTokens, from, timeoutMs, signal }),
     );
     this.#timeoutMs = Math.max(1, Math.ceil(endAt - performance.now()));
     grant.checkValid();
@@ -104,38 +105,36 @@ export class Consistency {
     return findGroup(this.#context, text);
   }
 
-  /** Adds to the answer what the session has seen by now. */
+  /**
+   * Adds to the answer what the session has seen by now. The length is limited because a proxy replaces a response whose headers
+   * overflow its buffer with 502, after the write was applied.
+   */
   answer(reply: Pick<Exchange, "header">, token: () => string): void {
-    answerSession(reply, this.#context.limits, this.#token, token);
+    const { node, limits } = this.#context;
+    const lengthMax = limits.sessionTokenBytesMax ?? LIMITS.sessionTokenBytesMax.fallback;
+    const extension = { latest: tokenIfShort(token), hasWaited: this.#hasWaited, lengthMax };
+    reply.header(SESSION_HEADER, new NodeInternals(node).extendSession(this.#tokens, extension));
   }
-}
-
-/** The one token of a request; the empty text when it has none. Throws `INVALID_TOKEN`. */
-function tokenOf(headers: SessionHeaders): string {
-  const text = headers[SESSION_HEADER];
-  if (text === undefined || text === "") return "";
-  const tokens = text.split(",").map((part) => part.trim());
-  if (tokens.length > TOKENS_MAX) throw new ServerError("INVALID_REQUEST", `at most ${TOKENS_MAX} session tokens`);
-  const merged = mergeSessionTokens(...tokens);
-  // Merging sorts the groups, and a single token lists them by their last use.
-  return tokens.length === 1 ? text.trim() : merged;
 }
 
 const TOKENS_MAX = 16;
 
-/**
- * Responds with one token for `sent` and `token`, and with the number of groups that did not fit into it. The length is
- * limited because a proxy replaces a response whose headers overflow its buffer with 502, after the write was applied.
- */
-function answerSession(reply: Pick<Exchange, "header">, limits: HttpLimits, sent: string, token: () => string): void {
-  const { sessionTokenBytesMax = LIMITS.sessionTokenBytesMax.fallback } = limits;
+/** Throws `INVALID_TOKEN`. */
+function tokensOf(headers: SessionHeaders): string[] {
+  const tokens = (headers[SESSION_HEADER] ?? "").split(",").map((part) => part.trim());
+  if (tokens.length > TOKENS_MAX) throw new ServerError("INVALID_REQUEST", `at most ${TOKENS_MAX} session tokens`);
+  const given = tokens.filter((token) => token !== "");
+  // Before anything is written.
+  for (const token of given) mergeSessionTokens(token);
+  return given;
+}
+
+/** Empty where the group has too many writers for one token. */
+export function tokenIfShort(token: () => string): string {
   try {
-    const { token: extended, dropped } = extendSessionToken(sent, token(), sessionTokenBytesMax);
-    if (extended !== undefined) reply.header(SESSION_HEADER, extended);
-    if (dropped > 0) reply.header(DROPPED_HEADER, String(dropped));
+    return token();
   } catch (error) {
-    // The group has too many concurrent writers for any token.
-    if (!(error instanceof ReplicationError) || error.code !== "LIMIT_EXCEEDED") throw error;
-    reply.header(DROPPED_HEADER, "1");
+    if (error instanceof ReplicationError && error.code === "LIMIT_EXCEEDED") return "";
+    throw error;
   }
 }
