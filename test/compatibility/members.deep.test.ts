@@ -27,7 +27,7 @@ test(
     const ports = [await unusedPort(), await unusedPort()].map(String);
     const args = [join(here, "members/admission.mjs"), ...roots, temporaryDirectory("admission"), ...ports];
     const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 400_000 });
-    const refused = { visitorDialsIn: "NOT_ADMITTED", closedAfterUpgrade: "NOT_ADMITTED" };
+    const refused = { visitorDialsIn: "NOT_ADMITTED", closedAfterUpgrade: "NOT_ADMITTED", closedLater: "NOT_ADMITTED" };
     expect(JSON.parse(stdout)).toEqual({ dialled: true, dialledAndMoved: true, ...refused });
   },
 );

@@ -62,4 +62,15 @@ const results = {};
   results.closedAfterUpgrade = await outcome(visitor, host);
   await close(host, visitor);
 }
+{
+  await meet(6, () => ({ allow: "any" }));
+  const visitor = await start(released, 7, { allow: "any" });
+  const upgraded = await start(checkout, 6);
+  const wasInherited = await linked(upgraded, visitor);
+  await close(upgraded);
+  await close(await start(checkout, 6, { allow: "any" }));
+  const host = await start(checkout, 6);
+  results.closedLater = wasInherited && (await outcome(visitor, host));
+  await close(host, visitor);
+}
 console.log(JSON.stringify(results));

@@ -2,7 +2,7 @@
  * The peers that a node has dialled on purpose, through `peers` or `connect`. Only they stay admitted in later runs. Every other link
  * rests on a setting or on the roll, and must end with that.
  *
- * The secret `dialled` is JSON: `{ version: 1, peers, unexplained }`, with two lists of peer ids.
+ * The secret `dialled` is JSON: `{ version: 1, peers, unexplained, inherited }`, with three lists of peer ids.
  */
 import { decodeJson, encodeJson } from "../../basics/bytes.ts";
 import { writeSecret } from "../../basics/secrets.ts";
@@ -17,6 +17,7 @@ const STORED_MAX = 200;
 interface Stored {
   readonly peers: readonly PeerId[];
   readonly unexplained: readonly PeerId[];
+  readonly inherited: readonly PeerId[];
 }
 
 export class DialledPeers {
@@ -27,9 +28,11 @@ export class DialledPeers {
   readonly #recalled = new Set<PeerId>();
   /**
    * Releases up to 0.6.0 do not store why a peer was admitted. Such a peer may be one that this node has dialled, so it is dialled again,
-   * and counts as such once it answers there. Until then it cannot dial in. Undefined until the first start has looked for them.
+   * and is inherited once it answers there. Until then it cannot dial in. Undefined until the first start has looked for them.
    */
   #unexplained: Set<PeerId> | undefined;
+  /** These are admitted like dialled peers. They may be strangers, so a start with `allow` ends that, and no member is told of them. */
+  #inherited = new Set<PeerId>();
   /** Undefined if nothing is stored. */
   #context: TransportContext | undefined;
   #storedText: string | undefined;
@@ -49,6 +52,7 @@ export class DialledPeers {
     this.#storedText = stored && JSON.stringify(stored);
     this.#earlier = (stored?.peers ?? []).filter((peer) => !isAllowGiven || allow === "any" || allow.has(peer));
     this.#unexplained = isAllowGiven ? new Set() : stored && new Set(stored.unexplained);
+    this.#inherited = new Set(isAllowGiven ? [] : stored?.inherited);
     await this.save();
   }
 
@@ -56,12 +60,13 @@ export class DialledPeers {
     try {
       const bytes = await context.readSecret(SECRET);
       if (bytes === undefined) return undefined;
-      const { version, peers, unexplained } = decodeJson(bytes) as Stored & { readonly version: unknown };
-      if (version === 1 && [peers, unexplained].every(Array.isArray)) return { peers, unexplained };
+      const { version, peers, unexplained, inherited } = decodeJson(bytes) as Stored & { readonly version: unknown };
+      if (version === 1 && [peers, unexplained, inherited].every(Array.isArray))
+        return { peers, unexplained, inherited };
       throw new TypeError("not a list of peers");
     } catch (error) {
       this.#failed(error);
-      return { peers: [], unexplained: [] };
+      return { peers: [], unexplained: [], inherited: [] };
     }
   }
 
@@ -95,14 +100,14 @@ export class DialledPeers {
   /** A peer has answered at an address of the last run. */
   reached(peer: PeerId): void {
     if (this.#unexplained?.delete(peer) !== true) return;
-    this.#earlier = [...this.#earlier, peer];
+    this.#inherited.add(peer);
     this.#recalled.add(peer);
     void this.save();
   }
 
   /** Takes the peers of the last run. `isExplained`: whether the settings or the roll decide about a peer. */
   recall(peers: readonly PeerId[], isExplained: (peer: PeerId) => boolean): void {
-    for (const peer of peers) if (this.#earlier.includes(peer)) this.#recalled.add(peer);
+    for (const peer of peers) if (this.#earlier.includes(peer) || this.#inherited.has(peer)) this.#recalled.add(peer);
     this.#unexplained = new Set(peers.filter((peer) => (this.#unexplained?.has(peer) ?? true) && !isExplained(peer)));
     void this.save();
   }
@@ -111,7 +116,11 @@ export class DialledPeers {
   save(): Promise<void> {
     const write = async (): Promise<void> => {
       if (this.#context === undefined || this.#unexplained === undefined) return;
-      const stored: Stored = { peers: this.all().slice(-STORED_MAX), unexplained: [...this.#unexplained] };
+      const stored: Stored = {
+        peers: this.all().slice(-STORED_MAX),
+        unexplained: [...this.#unexplained],
+        inherited: [...this.#inherited],
+      };
       const text = JSON.stringify(stored);
       if (text !== this.#storedText) await writeSecret(this.#context, SECRET, encodeJson({ version: 1, ...stored }));
       this.#storedText = text;
