@@ -126,7 +126,7 @@ test.for(["a new member", "an empty cluster"])("an unfinished restore leaves %s 
   const copy = await named(grove, "copy", who === "a new member" ? ["source"] : []);
   if (who === "an empty cluster") {
     await grove.start("other", ["copy"], { storage: memoryStorage() });
-    await Promise.all(grove.nodes().map((node) => node === restored || node.caughtUp()));
+    await Promise.all(grove.nodes().flatMap((node) => (node === restored ? [] : [node.caughtUp()])));
   }
   await copy.connect("memory:/source");
   await grove.converged();

@@ -107,7 +107,7 @@ describe.each(["an empty member", "an unfinished restore"] as const)("%s", (stat
     const { lacking } = await cluster(state);
     const provider = new YjsProvider(lacking.node, "note", new Doc(), { create: false });
     await expect.poll(() => provider.mode, { timeout: 60_000 }).toBe("unavailable");
-    await provider.destroy();
+    provider.destroy();
   });
 
   test("is passed over by the HTTP client", async () => {
