@@ -1,4 +1,6 @@
 // What must hold once the faults have healed.
+import type { Node } from "@coppice/replication";
+import { NodeInternals } from "@coppice/replication/internal";
 import { sleep } from "../fleet/virtual-time.ts";
 import { PATIENT_MS, list, openAlone } from "./calls.ts";
 import type { Device } from "./device.ts";
@@ -22,6 +24,7 @@ export async function checkCalm(world: World): Promise<void> {
     const last = Math.max(end, performance.now() + PATIENT_MS);
     for (let pauseMs = 1000; ; pauseMs *= 1.5) {
       await sleep(Math.min(pauseMs, last - performance.now()));
+      forgetLostSources(world);
       const found = [];
       for await (const unrest of check(await readDisks(world))) found.push(unrest);
       if (found.length === 0) return;
@@ -34,6 +37,16 @@ export async function checkCalm(world: World): Promise<void> {
   for (const device of world.devices) for (const page of device.pages) await device.openHandle(page);
   await settle((disks) => copies(world, disks, true));
   await openKept(world, await readDisks(world));
+}
+
+/** A member whose first copy has lost its source lists nothing until an operator removes that source, as its condition advises. */
+function forgetLostSources({ devices }: World): void {
+  const present = new Set(devices.map(({ name }) => name));
+  for (const page of devices.flatMap(({ isClient, pages }) => (isClient ? [] : pages))) {
+    const node = page.node as Node;
+    for (const peer of new NodeInternals(node).membership.absentSources())
+      if (!present.has(peer)) node.forgetMember(peer);
+  }
 }
 
 async function readDisks({ devices }: World): Promise<Disks> {
