@@ -207,7 +207,11 @@ test("a removed daemon refuses writes until it is added again, also after a rest
 test("a daemon that is merely not admitted goes on writing", { tags: "deep" }, async () => {
   const ann = await new TestDaemon().start({ allow: [] });
   await ann.run("invite");
-  const bob = await new TestDaemon().start({ peer: [ann.address] });
+  // With data of its own, because an empty daemon that awaits its peer cannot tell the value.
+  const bob = await new TestDaemon().start({});
+  await bob.run("add", "count");
+  await bob.stop();
+  await bob.start({ peer: [ann.address] });
   for (let n = 0; n < 5; n++) expect(await bob.run("connect", ann.address)).toContain("exit 8");
-  expect(await bob.run("add", "count")).toBe("1\nexit 0");
+  expect(await bob.run("add", "count")).toBe("2\nexit 0");
 });
