@@ -1,6 +1,6 @@
 import { SimulatedDisk } from "@coppice/storage/testing";
 import { guaranteesWithGroupOf, withGroupOf } from "./group-image.ts";
-import { Guarantees } from "./oracles/guarantees.ts";
+import { Guarantees, hold } from "./oracles/guarantees.ts";
 import type { Machine } from "./machine.ts";
 import type { Fault } from "./plan.ts";
 import type { Random } from "./random.ts";
@@ -117,6 +117,8 @@ function applyToProcess(world: World, fault: Fault, machine: Machine, random: Ra
       const clone = world.addMachine(machine, machine.disk.clone());
       if (clone === undefined) return false;
       clone.guarantees = machine.guarantees.image();
+      // The clone may acknowledge what came with its disk before it has committed anything.
+      for (const [key, { epoch, vector }] of clone.guarantees.synced) hold(clone.synced, key, epoch, vector);
       clone.isRotten = machine.isRotten;
       return startNew(world, clone);
     }
