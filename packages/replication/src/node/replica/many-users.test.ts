@@ -104,6 +104,8 @@ describe("many users at once", () => {
     const chaos = new Chaos(seed);
     await using grove = chaos.grove;
     let nodes = [await chaos.start("a", "b"), await chaos.start("b", "a")];
+    // A fault during the first copy would end calls with NOT_READY. No later fault may.
+    await Promise.all(nodes.map((node) => node.caughtUp()));
     for (let step = 1; step <= STEPS; step++) {
       for (const node of nodes) chaos.act(node);
       if (step % 3 === 0) await waitMs(Math.random() * 20);
