@@ -7,8 +7,9 @@ const network = builds[0].createMemoryNetwork();
 const [copied, reports] = [[], []];
 let former;
 for (let turn = 0; turn < 5; turn++) {
-  const { createNode, gCounter } = builds[turn % 2];
-  const node = await createNode({ types: [gCounter], transport: network.transport(`m${(turn * 3) % 5}`) });
+  const { createNode, gCounter, memoryStorage } = builds[turn % 2];
+  const transport = network.transport(`m${(turn * 3) % 5}`);
+  const node = await createNode({ types: [gCounter], storage: memoryStorage(), transport });
   if (former !== undefined) await node.connect(former.addresses()[0]);
   if (former !== undefined) copied.push(await node.caughtUp().then(() => events(node)));
   for (let index = 0; index < 300; index++)
