@@ -137,7 +137,7 @@ test.for(["a new member", "an empty cluster"])("an unfinished restore leaves %s 
   expect(await copy.find("absent")).toBe(false);
 });
 
-test("a client of an empty member is told nothing, and its wait outlasts the links", deep, async () => {
+test("a client of an empty member gets no answer, and keeps waiting across links", deep, async () => {
   await using grove = new Grove();
   await source(grove);
   const node = await grove.start("new", [], {

@@ -31,7 +31,7 @@ export class DialledPeers {
    * and is inherited once it answers there. Until then it cannot dial in. Undefined until the first start has looked for them.
    */
   #unexplained: Set<PeerId> | undefined;
-  /** These are admitted like dialled peers. They may be strangers, so a start with `allow` ends that, and no member is told of them. */
+  /** Admitted like dialled peers until a start with `allow`. They may be strangers, so they are not sent to other members. */
   #inherited = new Set<PeerId>();
   /** Undefined if nothing is stored. */
   #context: TransportContext | undefined;
