@@ -35,6 +35,7 @@ export { fromJSON } from "./types/plain-data.ts";
 export { type PnCounterMutator, type PnCounterView, pnCounter } from "./types/pn-counter.ts";
 export { alignState } from "./kernel/aligned-state.ts";
 export { type DeadRows, deadRows } from "./kernel/dead-rows.ts";
+export { patcherOf, presentState } from "./present/present.ts";
 export { recount } from "./kernel/rules.ts";
 export { noteLoad } from "./loads/load-note.ts";
 export { hasRepeatedLoads, removeRepeatedLoads } from "./loads/repeated-loads.ts";

@@ -6,6 +6,7 @@ import type { Rebaser } from "../rebase/rebaser.ts";
 import { clashes } from "./yjs-clash.ts";
 import { divideUpdate } from "./yjs-divide.ts";
 import { yjsItems } from "./yjs-items.ts";
+import { yjsPatcher } from "./yjs-patcher.ts";
 import { type YjsState, applyUpdates } from "./yjs-state.ts";
 import { encodeYjsState, readUpdates } from "./yjs-update.ts";
 
@@ -50,6 +51,7 @@ export const yjsRebaser: Rebaser<YjsState> = {
   isHolding: ({ doc, replicated }) => doc !== replicated,
   deletions: ({ doc }, former) => deletionsFor(doc, former.doc),
   items: yjsItems,
+  patcher: yjsPatcher,
   // An update begins with the number of clients whose content it has.
   onlyDeletes: (delta) => readUpdates(delta).every((update) => update[0] === 0),
   // An update ends with the length of its last deletion, or with 0 if it has none.

@@ -4,6 +4,9 @@ import { Reader, malformed } from "../codec.ts";
 import { tooDeep } from "./nesting.ts";
 import { deleteWithoutOverflow } from "./yjs-nesting.ts";
 
+/** The first byte of a state that has only what its receiver lacks. */
+export const DIFFERENCE = 2;
+
 /** Clocks by client: how much of each a document has. */
 export interface StateVector {
   get(client: number): number | undefined;
@@ -161,10 +164,19 @@ export function withoutWaiting<Result>({ store }: Y.Doc, fn: () => Result): Resu
 
 /**
  * The document as one update, or what of it a state vector lacks. `Y.encodeStateAsUpdate` also writes the updates that
- * wait for others: a replica cannot take those before what they wait for.
+ * wait for others: a replica cannot take those before what they wait for. And it writes the deleted content that an undo manager keeps,
+ * which a replica with garbage collection would drop at once, and which a new reader must not see.
  */
 export function encodeYjsState(doc: Y.Doc, since?: Uint8Array): Uint8Array {
-  return withoutWaiting(doc, () => Y.encodeStateAsUpdate(doc, since));
+  const kept = new Map<Y.Item, Y.Item["content"]>();
+  for (const structs of doc.gc ? doc.store.clients.values() : [])
+    for (const item of structs) if (item.deleted && item instanceof Y.Item && item.keep) kept.set(item, item.content);
+  for (const item of kept.keys()) item.content = new Y.ContentDeleted(item.length);
+  try {
+    return withoutWaiting(doc, () => Y.encodeStateAsUpdate(doc, since));
+  } finally {
+    for (const [item, content] of kept) item.content = content;
+  }
 }
 
 /**

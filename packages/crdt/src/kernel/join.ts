@@ -3,6 +3,7 @@ import { findRow } from "./counter.ts";
 import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER } from "./kinds.ts";
 import { sortEntries } from "./log.ts";
 import { liveDots, setDots } from "./register.ts";
+import { type Scope, keysIn } from "./scope.ts";
 import type { KernelState } from "./state.ts";
 import { decodeState } from "./state-codec.ts";
 import {
@@ -46,9 +47,9 @@ export function joinDecoded(
 ): void {
   const isBlank = ourVector.size === 0 && state.actors.names.length === 0;
   const join = new Join(state.actors, theirs.actors, ourVector, theirVector);
-  if (state.root.shape !== SHAPE_MAP) join.stores(state.root, theirs.root);
+  if (state.root.shape !== SHAPE_MAP) join.stores(state.root, theirs.root, theirs.scope);
   else if (isBlank) takeOver(state.root, theirs.root as MapStore, touched);
-  else join.maps(state.root, theirs.root as MapStore, touched);
+  else join.maps(state.root, theirs.root as MapStore, theirs.scope, touched);
   if (join.uncancelled.size > 0) state.uncancelled = join.uncancelled;
 }
 
@@ -87,46 +88,46 @@ class Join {
   }
 
   /** Joins the children of two maps; of theirs only those are left that were new. */
-  maps(ours: MapStore, theirs: MapStore | undefined, touched?: Set<string>): void {
+  maps(ours: MapStore, theirs: MapStore | undefined, scope: Scope | undefined, touched?: Set<string>): void {
     ours.index = undefined;
     // A copy: a child that is attached again stands at the end.
-    const keys = [...ours.children.keys()];
+    const keys = scope === undefined ? [...ours.children.keys()] : keysIn(ours, scope);
     for (const key of keys) {
       this.#changed = touched === undefined && this.#changed;
-      this.#chain(ours, key, theirs?.children.get(key));
+      this.#chain(ours, key, theirs?.children.get(key), scope?.keys.get(key));
       theirs?.children.delete(key);
       if (this.#changed) touched?.add(key);
     }
     for (const [key, first] of theirs?.children ?? []) {
       this.#changed = touched === undefined && this.#changed;
-      this.#chain(ours, key, first);
+      this.#chain(ours, key, first, undefined);
       if (this.#changed) touched?.add(key);
     }
   }
 
-  #chain(map: MapStore, key: string, theirs: Store | undefined): void {
+  #chain(map: MapStore, key: string, theirs: Store | undefined, scope: Scope | undefined): void {
     const own = map.children.get(key);
     // The usual case: one kind under a key, and the same on both sides.
     if (own !== undefined && own.sibling === undefined && (theirs === undefined || isOnly(theirs, own.kind))) {
-      this.stores(own, theirs);
+      this.stores(own, theirs, scope);
       if (isEmpty(own)) map.children.delete(key);
       else if (hasDeadRow(own)) markIrregular(map);
       return;
     }
-    this.#mixedChain(map, key, theirs);
+    this.#mixedChain(map, key, theirs, scope);
   }
 
-  #mixedChain(map: MapStore, key: string, theirs: Store | undefined): void {
+  #mixedChain(map: MapStore, key: string, theirs: Store | undefined, scope: Scope | undefined): void {
     const kept: Store[] = [];
     for (let store = map.children.get(key); store !== undefined; store = store.sibling) {
-      this.stores(store, inChain(theirs, store.kind));
+      this.stores(store, inChain(theirs, store.kind), scope);
       kept.push(store);
     }
     for (let store = theirs; store !== undefined; store = store.sibling) {
       const { kind } = store;
       if (kept.some((own) => own.kind === kind)) continue;
       const fresh = createStore(kind, map, key);
-      this.stores(fresh, store);
+      this.stores(fresh, store, undefined);
       kept.push(fresh);
     }
     const remaining = kept.filter((store) => !isEmpty(store));
@@ -138,11 +139,11 @@ class Join {
   }
 
   /** Joins `theirs`, of the same kind, into `ours`; absent means that nothing is there. */
-  stores(ours: Store, theirs: Store | undefined): void {
-    if (ours.shape === SHAPE_MAP) this.maps(ours, theirs as MapStore | undefined);
+  stores(ours: Store, theirs: Store | undefined, scope: Scope | undefined): void {
+    if (ours.shape === SHAPE_MAP) this.maps(ours, theirs as MapStore | undefined, scope);
     else if (ours.shape === SHAPE_REGISTER) this.#registers(ours, theirs as RegisterStore | undefined);
-    else if (ours.shape === SHAPE_COUNTER) this.#counters(ours, theirs as CounterStore | undefined);
-    else this.#logs(ours, theirs as LogStore | undefined);
+    else if (ours.shape === SHAPE_COUNTER) this.#counters(ours, theirs as CounterStore | undefined, !!scope);
+    else this.#logs(ours, theirs as LogStore | undefined, !!scope);
   }
 
   #registers(ours: RegisterStore, theirs: RegisterStore | undefined): void {
@@ -169,13 +170,13 @@ class Join {
     return { actor: this.#indexes[dot.actor] as number, seq, time, value };
   }
 
-  #logs(ours: LogStore, theirs: LogStore | undefined): void {
+  #logs(ours: LogStore, theirs: LogStore | undefined, onlyAdds: boolean): void {
     ours.hasUndone ||= theirs?.hasUndone === true;
     // What one event appended is there as a whole or not at all: its actor and number tell.
     const id = (actor: number, seq: number): number => actor * SEQ_LIMIT + seq;
     const present = new Set(theirs?.entries.map((entry) => id(this.#indexes[entry.actor] as number, entry.seq)));
     const kept = ours.entries.filter(
-      (entry) => entry.seq > (this.#theirs[entry.actor] as number) || present.has(id(entry.actor, entry.seq)),
+      (entry) => onlyAdds || entry.seq > (this.#theirs[entry.actor] as number) || present.has(id(entry.actor, entry.seq)),
     );
     const before = kept.length;
     const mine = new Set(ours.entries.map((entry) => id(entry.actor, entry.seq)));
@@ -188,7 +189,7 @@ class Join {
     this.#changed = true;
   }
 
-  #counters(ours: CounterStore, theirs: CounterStore | undefined): void {
+  #counters(ours: CounterStore, theirs: CounterStore | undefined, onlyAdds: boolean): void {
     const rows = new Map<number, CounterRow>();
     for (const row of theirs?.rows ?? []) {
       const actor = this.#indexes[row.actor] as number;
@@ -200,6 +201,7 @@ class Join {
       const their = rows.get(row.actor);
       const known = this.#theirs[row.actor] as number;
       if (their !== undefined) kept.push(this.#rows(row, their));
+      else if (onlyAdds) kept.push(row);
       else if (row.last <= known) this.#changed ||= isLiveRow(row);
       else {
         kept.push(row);
@@ -209,8 +211,10 @@ class Join {
       }
     }
     for (const [actor, row] of rows) {
-      if (findRow(ours, actor) !== undefined || row.last <= (this.#ours[actor] as number)) continue;
+      const known = this.#ours[actor] as number;
+      if (findRow(ours, actor) !== undefined || row.last <= known) continue;
       kept.push(row);
+      if (row.start <= known && row.cancelled < known) this.uncancelled.add(row);
       this.#changed = true;
     }
     ours.rows = kept;
@@ -241,7 +245,7 @@ function isSame(a: RegisterDot, b: RegisterDot): boolean {
   return a.actor === b.actor && a.seq === b.seq;
 }
 
-function isEmpty(store: Store): boolean {
+export function isEmpty(store: Store): boolean {
   if (store.shape === SHAPE_MAP) return store.children.size === 0;
   if (store.shape === SHAPE_LOG) return store.entries.length === 0;
   return store.shape === SHAPE_REGISTER ? store.actor === NO_ACTOR : store.rows.length === 0;

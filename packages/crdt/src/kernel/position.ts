@@ -2,6 +2,8 @@
  * Where something stands among its siblings: text whose order by code units is theirs. Between any two there is always
  * room for another, so nothing has to be renumbered. None ends with the lowest digit: nothing would fit before it.
  */
+import { hashOf } from "./hash.ts";
+
 export const DIGITS = "-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz";
 const BASE = 64;
 const LOWEST = "-";
@@ -155,11 +157,9 @@ function midpoint(a: string, b: string | undefined): string {
   return DIGITS.charAt(low) + midpoint(a.slice(1), undefined);
 }
 
-// FNV-1a, mixed once more: neighbouring events must not be neighbours here.
+// Neighbouring events must not be neighbours here.
 function saltDigits(salt: string): string {
-  let hash = 0x811c9dc5;
-  for (let index = 0; index < salt.length; index++) hash = Math.imul(hash ^ salt.charCodeAt(index), 0x01000193);
-  hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d) >>> 0;
+  let hash = hashOf(salt);
   let text = "";
   for (let count = 0; count < SALT_DIGITS; count++) {
     text += DIGITS.charAt(1 + (hash % (BASE - 1)));

@@ -12,7 +12,8 @@ import { type CounterStore, type MapStore, NO_ACTOR, inChain } from "./store.ts"
 /**
  * Call after a join. The other replica may have collected a row that was continued here, before its removal was known.
  * All that the other replica knew of that row is cancelled, and the first increment that it lacks says how much that was.
- * Returns false if such a row remains, because its increment is not among `events`.
+ * Returns false if such a row remains, because its increment is not among `events`. That includes a row which the other replica has
+ * continued, and whose removal only this one knows: a client gets no removed rows.
  *
  * @param events of each of their actors, all that the other replica lacks, the oldest first
  */

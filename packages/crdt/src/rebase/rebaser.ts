@@ -236,6 +236,7 @@ export interface Rebaser<State> {
   /** The size of a state without its deleted content. */
   condensedBytes?(type: AnyCrdtType, state: State): number;
   readonly items?: Items<State>;
+  readonly patcher?: Patcher<State>;
   /** Whether a delta adds no content. Throws `CrdtError` `MALFORMED`. */
   onlyDeletes?(delta: Uint8Array): boolean;
   /** Whether an own delta removes any content. */
@@ -284,6 +285,18 @@ export interface Items<State> {
   bytesOf(state: State, writer: string, overlap: Overlap): number;
   /** The size of the updates that wait for others. */
   waitingBytes(state: State): number;
+}
+
+/**
+ * How a server catches a user up without showing removed content. The events are applied to the state, and are all that the user lacks.
+ *
+ * @internal For the other packages of this project.
+ */
+export interface Patcher<State> {
+  /** Whether the events hold or name something that the state no longer has. */
+  showsRemoved(state: State, events: Iterable<WrittenEvent>): boolean;
+  /** A body for `join`, with the effect of the events on a replica at `known`. Without this function, the user gets the state. */
+  patch?(state: State, events: Iterable<WrittenEvent>, known: VersionVector): Uint8Array;
 }
 
 /** By the `apply` function of their type, so that a type which a program has derived and changed has none. */

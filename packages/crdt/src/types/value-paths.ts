@@ -26,6 +26,7 @@ export class ValuePaths {
   readonly #state: KernelState;
   readonly #root: Part;
   readonly #touched: PathTree = new Map();
+  readonly #written: PathTree = new Map();
 
   private constructor(type: AnyCrdtType, state: KernelState, root: Part) {
     this.#type = type;
@@ -61,6 +62,7 @@ export class ValuePaths {
       const path = pathOf(operations, index);
       if (path.length === 0) return false;
       addPath(this.#touched, path);
+      if ((operations.kinds[index] as number) >= 0) addPath(this.#written, path);
     }
     return true;
   }
@@ -68,6 +70,13 @@ export class ValuePaths {
   /** The current values at the touched paths. No path begins with another. */
   changes(): PathChange[] {
     return [...changesBelow(this.#root, this.#touched, [])];
+  }
+
+  /** Whether a change removes a key that the events may also have created. A reader from before them would learn its name. */
+  mayBeUnseen(change: PathChange): boolean {
+    let tree: PathTree | null | undefined = "removed" in change ? this.#written : undefined;
+    for (const key of change.path) tree &&= tree.get(key);
+    return tree !== undefined;
   }
 }
 

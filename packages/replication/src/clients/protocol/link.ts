@@ -21,12 +21,15 @@ import type {
   Level,
   Levels,
   Message,
+  State,
   Vector,
 } from "../../core/wire/messages.ts";
+import { recoverVector } from "../../core/wire/vector-sketch.ts";
 import { Backoff } from "./backoff.ts";
 import { ClosedGroups } from "./closed-groups.ts";
 import { Greeting, type GreetingCheck } from "./greeting.ts";
 import { mayBeRecreated } from "./writes/authors.ts";
+import { confirmedVector } from "./writes/confirmed-runs.ts";
 import { Outbox, type OutboxEnvironment } from "./writes/outbox.ts";
 import { OwnCredentials, type OwnCredentialsEnvironment } from "./own-credentials.ts";
 import type { OwnLevel } from "../../core/own-levels.ts";
@@ -411,8 +414,21 @@ export class ServerLink implements CoreRole {
     this.#environment.endProbes();
   }
 
-  admit(server: Peer, message: Message): Message | undefined {
-    return this.take(server, message) ? undefined : message;
+  admit(server: Peer, received: Message): Message | undefined {
+    const message = received.kind === "state" ? this.#withWholeVector(server, received) : received;
+    return message === undefined || this.take(server, message) ? undefined : message;
+  }
+
+  /** A patch may have only a sketch of its vector. If that is too small, the whole state is requested. */
+  #withWholeVector(server: Peer, state: State): State | undefined {
+    if (!state.patch?.table.length) return state;
+    const group = this.#core.groups.get(state.group.key);
+    if (group === undefined) return undefined;
+    const confirmed = group.engine === undefined ? group.vector : confirmedVector(group.engine);
+    const vector = recoverVector(state.patch.table, confirmed.with(new Map(state.vector)));
+    if (vector === undefined) this.#environment.antiEntropy.askWhole(server, group);
+    server.lastState = vector && { key: group.key, vector };
+    return vector && { ...state, vector };
   }
 
   /** True when the message needs no other handling. */
@@ -703,7 +719,7 @@ export class ServerLink implements CoreRole {
     if (key !== "t") this.#client.unserved?.(domainOf(decodeGroupKey(isSingle ? key : `${key}!`)));
     this.#environment.endProbes(key);
     const what = isSingle ? `group ${formatGroupId(decodeGroupKey(key))}` : "a pinned id";
-    const why = "it does not replicate that, or this client holds too many (clientSelectionsMax)";
+    const why = "it does not replicate that, lacks its type, or this client holds too many (clientSelectionsMax)";
     this.#core.notice(
       "NOT_REPLICATED",
       `the server does not serve ${what}: ${why}`,

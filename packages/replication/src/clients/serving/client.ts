@@ -1,4 +1,5 @@
 // A linked client, as the member that serves it sees it.
+import { type HybridTime, unixMs } from "@coppice/crdt";
 import { bytesToHex } from "../../basics/bytes.ts";
 import type { Link, PeerId } from "../../transport.ts";
 import type { Group } from "../../core/directory/group.ts";
@@ -105,6 +106,8 @@ export class Client extends Peer {
   /** What it was last told of its credentials, and a hash of their rules. */
   toldLogin = "";
   rulesHash = "";
+  /** When it was last given the right to read a group or a prefix on this link, in Unix milliseconds. */
+  grantedAt = 0;
   /** Whether it runs a version that is refused. Its messages are ignored. */
   declare isOutdated: true | undefined;
   /** When the link ends unless a credential counts by then, and what else is due when; in steady milliseconds. */
@@ -157,6 +160,10 @@ export class Client extends Peer {
 
   override isOriginOf(origin: string): boolean {
     return origin.includes(this.#shortNode) && origin.startsWith(this.origin);
+  }
+
+  override isBeforeAccess(time: HybridTime): boolean {
+    return unixMs(time) < this.grantedAt;
   }
 
   override get isPartial(): boolean {

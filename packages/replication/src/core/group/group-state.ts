@@ -129,11 +129,14 @@ export class GroupState {
   /**
    * The state for a replica at `vector`. Without the type's code: the last state received, which the recent runs
    * follow; undefined when there is none.
+   *
+   * @param shown returns what to encode in place of the state
    */
-  stateFor(vector: VersionVector): StateTransfer | undefined {
+  stateFor(vector: VersionVector, shown = (): unknown => this.state): StateTransfer | undefined {
     if (this.hasUnknownType) return this.unknownBase && { ...this.unknownBase, whole: true };
-    const since = vector.size === 0 ? undefined : this.type.encodeSince?.(this.state, vector);
-    const body = since ?? this.type.encode(this.state);
+    const state = shown();
+    const since = vector.size === 0 ? undefined : this.type.encodeSince?.(state, vector);
+    const body = since ?? this.type.encode(state);
     return Object.assign(this.meta(), { whole: since === undefined, body });
   }
 
@@ -147,9 +150,9 @@ export class GroupState {
   }
 
   /** The body of a large state as of now; with `vector`, without the values that a replica there has. */
-  encodeInSteps(vector?: VersionVector): Steps<Uint8Array[]> {
-    const encoding = (this.stepwise as Stepwise).encode(this.state, vector);
-    return vector === undefined ? this.#measure(encoding) : encoding;
+  encodeInSteps(vector?: VersionVector, state: unknown = this.state): Steps<Uint8Array[]> {
+    const encoding = (this.stepwise as Stepwise).encode(state, vector);
+    return vector === undefined && state === this.state ? this.#measure(encoding) : encoding;
   }
 
   *#measure(encoding: Steps<Uint8Array[]>): Steps<Uint8Array[]> {

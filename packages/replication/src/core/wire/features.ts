@@ -9,6 +9,7 @@
  * | 16              | The sender is newer than 0.6.0. Nothing reads it, but the next release can tell the two apart by it. |
  * | 17, of a server | The server lacks its data, and accepts no login until it has it. Release 0.6.0 ignores this.         |
  * | 18              | The sender *syncs all*: whatever it confirms, in any way, is on stable storage.                      |
+ * | 19              | The sender takes a `state` that is a patch; see `Patch`.                                             |
  */
 import type { Message } from "./messages.ts";
 
@@ -17,10 +18,11 @@ const REQUIRED = 0xffff & ~(1 << 6) & ~SOLE;
 const AFTER_0_6 = 1 << 16;
 export const LACKS_DATA: number = 1 << 17;
 const SYNCS_ALL = 1 << 18;
+export const TAKES_PATCHES: number = 1 << 19;
 
 /** What this version announces. Only a server tells its clients that it is not sole. */
 export function featureBits(isSole = true, syncsAll = false): number {
-  return REQUIRED | AFTER_0_6 | (isSole ? SOLE : 0) | (syncsAll ? SYNCS_ALL : 0);
+  return REQUIRED | AFTER_0_6 | TAKES_PATCHES | (isSole ? SOLE : 0) | (syncsAll ? SYNCS_ALL : 0);
 }
 
 export function announcesSync(bits: number): boolean {

@@ -19,6 +19,7 @@ import {
   writeDigest,
   writeGroup,
   writeStrings,
+  writeVectorCells,
 } from "./message-codec.ts";
 import {
   APPROACHES,
@@ -190,6 +191,9 @@ function writeState(writer: Writer, state: State): void {
   for (const actor of state.frontier) writer.actor(actor);
   writer.uint(state.time);
   writer.bytes(state.body);
+  if (state.patch === undefined) return;
+  state.patch.firsts.encode(writer);
+  writeVectorCells(writer, state.patch.table);
 }
 
 function writeCheck(writer: Writer, check: Check): void {

@@ -14,6 +14,7 @@
  * | 6    | want      | uint n, n * hash: I know nothing of these groups                                       |
  * | 7    | vector    | uint n, n * actor, group, n * uint seq, byte intent (0 ask, 1 answer, 2 tell)              |
  * | 8    | state     | group, byte whole, vector, uint n, n * actor frontier, uint time, bytes body               |
+ * |      |           | of a patch, then: vector of first events, uint n, n * cell (`vector-sketch.ts`)            |
  * | 9    | ack       | string key, uint epoch, actor, uint seq, byte durable                                      |
  * | 10   | conflict  | group: this is its type here                                                               |
  * | 11   | fragment  | uint id, uint index, uint count, bytes                                                     |
@@ -205,6 +206,15 @@ export interface State {
   /** Whether the body is the complete state, not only what the receiver was thought to lack. */
   readonly whole: boolean;
   readonly body: Uint8Array;
+  readonly patch?: Patch | undefined;
+}
+
+/** Marks a state that stands for some events. Only a replica that has all other events of its vector may join it. */
+export interface Patch {
+  /** The first of these events, for each of their actors. */
+  readonly firsts: VersionVector;
+  /** Unless it is empty, a sketch of the state's vector. That vector then lists only the actors of `firsts` and of the frontier. */
+  readonly table: Uint32Array;
 }
 
 /** `ack`: the sender has this event. `remind`: the receiver is to say so, as soon as it has. */

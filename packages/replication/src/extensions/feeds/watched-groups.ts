@@ -53,10 +53,19 @@ export class WatchedGroups {
     if (group?.phase === "stored") table.load(group);
   }
 
-  /** What has changed in a map since it had a digest. Undefined if the events in memory do not show that. */
-  changesSince(replica: Replica<unknown, unknown>, digest: string): ReturnType<ValuePaths["changes"]> | undefined {
+  /**
+   * What has changed in a map since it had a digest. Undefined if the events in memory do not show that. `isResumed`: the reader was
+   * away, and may not have been allowed to read the keys that came and went meanwhile.
+   */
+  changesSince(
+    replica: Replica<unknown, unknown>,
+    digest: string,
+    isResumed: boolean,
+  ): ReturnType<ValuePaths["changes"]> | undefined {
     const engine = Replica.host(replica).engine();
     const paths = ValuePaths.of(replica.type, engine.state);
-    return paths && walkSince(engine, digest, (delta, at) => paths.touch(delta, at)) ? paths.changes() : undefined;
+    if (!paths || !walkSince(engine, digest, (delta, at) => paths.touch(delta, at))) return undefined;
+    const changes = paths.changes();
+    return isResumed && changes.some((change) => paths.mayBeUnseen(change)) ? undefined : changes;
   }
 }

@@ -96,17 +96,17 @@ export class RangeHub {
     return opening;
   }
 
-  /** The changes since a digest, or else the whole value. Throws `LIMIT_EXCEEDED` and `MEMORY_SHORT`. */
-  eventOf(replica: AnyReplica, head: EventHead, since: string | undefined): WatchEvent {
-    const name = JSON.stringify([head, since]);
-    const event = this.#events.get(name)?.deref() ?? writingJson(() => this.#write(replica, head, since));
+  /** The changes since a digest, or else the whole value; see `WatchedGroups.changesSince`. Throws `LIMIT_EXCEEDED` and `MEMORY_SHORT`. */
+  eventOf(replica: AnyReplica, head: EventHead, since?: string, isResumed = false): WatchEvent {
+    const name = JSON.stringify([head, since, isResumed]);
+    const event = this.#events.get(name)?.deref() ?? writingJson(() => this.#write(replica, head, since, isResumed));
     this.#events.set(name, new WeakRef(event));
     return event;
   }
 
-  #write(replica: AnyReplica, head: EventHead, since: string | undefined): WatchEvent {
-    const changes = since === undefined ? undefined : this.groups.changesSince(replica, since);
-    if (since !== undefined && changes === undefined) return this.eventOf(replica, head, undefined);
+  #write(replica: AnyReplica, head: EventHead, since: string | undefined, isResumed: boolean): WatchEvent {
+    const changes = since === undefined ? undefined : this.groups.changesSince(replica, since, isResumed);
+    if (since !== undefined && changes === undefined) return this.eventOf(replica, head);
     const content =
       changes === undefined
         ? { type: replica.type.name, value: toJson(this.context.userWrites.wholeValue(replica)) }

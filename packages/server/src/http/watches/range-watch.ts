@@ -237,6 +237,7 @@ export class RangeWatch implements Watch, RangeListener {
           replica,
           { ...(isPrefix && { prefix: text, cursor }), id, digest },
           changes && known ? known : undefined,
+          this.#user !== undefined && this.#phase === "fill",
         );
       return digest === known || this.#sendAbout(key, digest, eventAt);
     } catch (error) {

@@ -37,7 +37,7 @@ const CASES: [rule: number, situation: string, step: Step, facts: Partial<Facts>
   [19, "an ordinary write", "send", {}],
   [19, "an encrypted write without the key", "send", { isKeyless: true }],
   [19, "a lack that may end", "send", { isLacking: true }],
-  [19, "a reader's altered copy", "send", { ...ALTERED, mayWrite: false }],
+  [19, "an altered copy that may not be read", "send", { ...ALTERED, ...REVOKED }],
   [19, "an altered copy with a write", "send", { isAltered: true }],
   [20, "a lost permission during a login", "wait-for-level", { ...REVOKED, isAnswered: false }],
   [20, "a state during a login", "wait-for-level", { ...FETCHED, isAnswered: false }],

@@ -52,7 +52,7 @@ export function nextStep(facts: Facts): Step {
     if (facts.hasOnlyForeignWrites) return "wait-for-author"; // 16
     if (!isReplaceable) return "send"; // 17
     if (plan !== "none" && mayWrite && facts.isKeyless) return "wait-for-key"; // 18
-    if (plan === "none" && !isForbidden && !(facts.isAltered && mayWrite && !owes)) return "send"; // 19
+    if (plan === "none" && !isForbidden && !(facts.isAltered && mayRead && !owes)) return "send"; // 19
   }
   if (!facts.isAnswered) return "wait-for-level"; // 20
   // The user may be a writer again when the write arrives, and then it counts.
