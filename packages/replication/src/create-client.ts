@@ -2,6 +2,8 @@
 import { BaseGroupStore, type GroupStorage, type StorageBackend } from "@coppice/storage";
 import type { CredentialSource } from "./clients/access/access-options.ts";
 import { prepareClient } from "./roles/client/client-role.ts";
+import { checkStorageUser } from "./roles/client/own-storage.ts";
+import { readOutbox } from "./roles/client/stored-outbox.ts";
 import { GuestBacklog } from "./clients/rebase/guest-backlog.ts";
 import { ProvisionalWrites } from "./clients/rebase/provisional-writes.ts";
 import { BY_TIME } from "./core/lifecycle/large-writes.ts";
@@ -16,7 +18,7 @@ import { type SignalOptions, checkNames, checkSignal, invalid } from "./basics/o
 
 /** Options of `createClient`: those of `createNode` that concern a client. */
 export interface ClientOptions<Word extends string = never> extends Omit<NodeOptions<Word>, OfMembers> {
-  /** Where groups are kept: `levelStorage(name)`, with a name for each user, or `memoryStorage()`. */
+  /** Where groups are kept: `levelStorage(name)`, or `memoryStorage()`. A storage belongs to one `user`. */
   readonly storage: StorageBackend | GroupStorage;
   /**
    * The user's credential. A function is called again before the credential expires, and after a refusal. It is
@@ -76,6 +78,7 @@ async function assemble(parts: NodeParts): Promise<{ node: BaseNode; role: Local
   // A server takes events and no states, so the journal keeps them for the first login.
   const hasJournal = parts.storage.durability("-").durable && policy.durability !== "snapshot";
   const createRole = hasJournal ? guestRole : (): CoreRole => ({ unacknowledgedMax: 0 });
+  if (credential === undefined) await checkStorageUser(parts, await readOutbox(parts.storage, parts.starts));
   const role =
     credential === undefined
       ? new LocalRole(new Driver(parts, { createRole }), parts.pins, {})

@@ -49,10 +49,10 @@ export function internalsOf(node: BaseNode): Internals {
   return new Internals(roleOf(node));
 }
 
-/** The user of the last accepted login on a client's storage. It is no method, so that pages without editors omit it. */
-export function lastUserOf(node: BaseNode): string | undefined {
-  const { driver } = roleOf(node);
-  return driver.serverLink?.outbox.record.user ?? (driver as Partial<TabDriver>).holder?.user;
+/** The user of a client; undefined for a guest and a member. It is no method, so that pages without editors omit it. */
+export function userOf(node: BaseNode): string | undefined {
+  const { user, driver } = roleOf(node);
+  return user ?? driver.serverLink?.outbox.record.user;
 }
 
 /** Whether a node is a server of a fleet, or serves clients and has no other members. */

@@ -131,9 +131,9 @@ export interface NodeOptions<Word extends string = never> {
    */
   readonly credential?: CredentialSource;
   /**
-   * For a client, any stable name of its user, so that the storage knows whose writes it holds before a server has accepted
-   * the credential. The storage binds the name to the first account that is accepted for it, and the client refuses a login as
-   * another. Only a hash is stored, and it is not sent. Default: derived from the credential.
+   * The id of a client's account, or another stable name of it. It is required with a credential and a lasting storage. The storage
+   * then opens for no other `user`, and the client refuses a login as another account than the first. Only a hash is stored, and it
+   * is not sent. Default: none.
    */
   readonly user?: string | undefined;
   /**

@@ -4,7 +4,7 @@ import { type BaseNode, ReplicationError } from "@coppice/replication";
 import {
   internalsOf,
   isAllUnconfirmed,
-  lastUserOf,
+  userOf,
   markBlind,
   selectionOf,
   subdocumentId,
@@ -443,7 +443,7 @@ export class DocumentLink {
     if (this.#mirror?.live === live && !this.#hasLostAccess) {
       // An empty copy keeps its document when it learns of a later epoch.
       this.#setSource(replica);
-      past.user = lastUserOf(node);
+      past.user = userOf(node);
       return this.#mirror;
     }
     if (this.#mirror === undefined && !this.isSynced && this.#isForgotten(replica)) return undefined;
@@ -458,7 +458,7 @@ export class DocumentLink {
       return undefined;
     }
     this.#setSource(replica);
-    past.user = lastUserOf(node);
+    past.user = userOf(node);
     this.#hasLostAccess = false;
     this.#showsStored ||= !isEmpty(live);
     this.#mirror?.stop();
@@ -470,7 +470,7 @@ export class DocumentLink {
   /** Whether the epoch and the user are those that the document's content is from. */
   #continues({ status: { epoch } }: YjsReplica): boolean {
     const { node, past } = this.#environment;
-    return (past.epoch ?? epoch) === epoch && (past.user === undefined || past.user === lastUserOf(node));
+    return (past.epoch ?? epoch) === epoch && (past.user === undefined || past.user === userOf(node));
   }
 
   /**
@@ -590,7 +590,7 @@ export class DocumentLink {
     if (past.warnedIn === this.mode) return;
     past.warnedIn = this.mode;
     const { id } = this;
-    past.user ??= lastUserOf(node);
+    past.user ??= userOf(node);
     const lack = this.mode === "unavailable" ? "this device has no copy of the document" : "the user has no access";
     const reason = this.mode === "outdated" ? tooOld(this.#mirror?.required ?? 0, version) : lack;
     const message = `${formatGroupId(id)}: edits are not saved, because ${reason}. Make the editor read-only unless provider.mode is "write"`;

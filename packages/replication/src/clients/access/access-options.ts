@@ -1,5 +1,6 @@
 // The options by which an application says who its users are and what they may do.
 import type { GroupId } from "@coppice/storage";
+import { abortable } from "@coppice/storage/basics";
 import type { Check, UserWrite } from "./permissions/check.ts";
 import type { User } from "./permissions/rules.ts";
 import { fitsCredential } from "../../core/wire/access-codec.ts";
@@ -72,6 +73,11 @@ export function checkCredentials(given: Credentials): readonly string[] {
   throw invalid(
     `credential must return a string of up to ${CREDENTIAL_BYTES_MAX} bytes, or a list of up to ${CREDENTIALS_MAX} such`,
   );
+}
+
+/** Calls the source if it is a function. Rejects as that does, or as {@link checkCredentials} throws. */
+export async function fetchCredentials(source: CredentialSource, signal: AbortSignal): Promise<readonly string[]> {
+  return checkCredentials(typeof source === "function" ? await abortable(Promise.resolve(source({ signal })), signal) : source);
 }
 
 const ACCESS: OptionNames<Access> = {

@@ -35,6 +35,7 @@ import { OwnCredentials, type OwnCredentialsEnvironment } from "./own-credential
 import type { OwnLevel } from "../../core/own-levels.ts";
 import { OwnWrites } from "./writes/own-writes.ts";
 import type { RetainedRunsEnvironment } from "./writes/retained-runs.ts";
+import type { StorageUser } from "./writes/storage-user.ts";
 import { Retention } from "./writes/retention.ts";
 import type { Commit } from "../../core/lifecycle/commit-contents.ts";
 import { PartialMessages } from "../../core/sync/transfers/partial-messages.ts";
@@ -52,8 +53,9 @@ export interface ClientRoleEnvironment
   readonly levels: ReadonlyMap<string, OwnLevel>;
   /** Store `Core.levels` for the next run. */
   levelsChanged(): void;
-  /** A name for the user, if one is known without a server; see `Authors`. `fetched`: credentials that have just arrived. */
-  claim?(fetched?: readonly string[]): string | undefined;
+  readonly opener: StorageUser;
+  /** See `StorageUser.claim`. */
+  claimOf?(credentials: readonly string[]): string | undefined;
   /** The server does not serve something of this domain; another member may. */
   unserved?(domain: string): void;
   /** Called before a rebase, so that the tab that holds the store can look for the keys of an encrypted group. */
@@ -115,10 +117,6 @@ export class ServerLink implements CoreRole {
   #repeatAt = 0;
   #sweepAt = 0;
   #reselect: Backoff | undefined;
-  /** Credentials with a lower serial are from before the application's last `renewCredential`. */
-  #renewedSerial = 0;
-  /** Whether a replaced credential was accepted since the last login. */
-  #hadOtherLogin = false;
   /** Those of the reply that comes next. */
   #users: readonly string[] | undefined;
   /** The user whose login the server has accepted last on this link. */
@@ -144,7 +142,7 @@ export class ServerLink implements CoreRole {
     this.credentials = new OwnCredentials(core, {
       ...environment,
       credentials: (done) => client.credentials(done),
-      fetched: (credentials) => this.claim(credentials),
+      fetched: (credentials) => this.writes.authors.claim(client.claimOf?.(credentials)),
       loginChanged: (status) => client.loginChanged(status),
     });
     this.outbox = new Outbox(client, () => environment.wake());
@@ -189,7 +187,7 @@ export class ServerLink implements CoreRole {
   }
 
   get #isLoggedIn(): boolean {
-    return this.credentials.isAccepted && !this.writes.authors.expectsLogin;
+    return this.credentials.isCurrent;
   }
 
   /** The largest message that the server accepts, as far as that is known. */
@@ -214,7 +212,6 @@ export class ServerLink implements CoreRole {
     this.writes.authors.entered(group);
     if (group.phase === "deleted" && this.#core.groups.has(group.key)) {
       this.writes.epochs.deleted(group.key);
-      this.writes.authors.wrote(group.key);
       this.writes.sender.add(group);
     }
     if (group.phase !== "active") return;
@@ -239,7 +236,6 @@ export class ServerLink implements CoreRole {
   }
 
   wrote(group: Group, run: Run, isNew: boolean): void {
-    if (isNew) this.writes.authors.wrote(group.key, run);
     this.writes.sender.add(group);
     this.writes.uploads.wrote(group, run, isNew);
   }
@@ -254,13 +250,8 @@ export class ServerLink implements CoreRole {
     }
   }
 
-  learnUser(): void {
-    if (this.writes.authors.expectsLogin) this.credentials.fetchOnce();
-  }
-
   /** What the outbox says about a write is stored before the write is. */
   beforeCommit(then: (failure?: Error) => void): void {
-    this.learnUser();
     this.outbox.whenSaved((isBlocked) =>
       then(isBlocked ? new ReplicationError("STORAGE_FAILED", "the user of the writes was not stored") : undefined),
     );
@@ -300,31 +291,14 @@ export class ServerLink implements CoreRole {
     return (user ?? claim) === undefined && this.#environment.levels.entries.size === 0;
   }
 
-  /** Records whose writes follow. Call once the stored groups are listed. */
-  claim(fetched?: readonly string[]): void {
-    const claim = this.#client.claim?.(fetched);
-    if (claim !== undefined) this.writes.authors.claim(claim, this.isBeforeFirstLogin);
-  }
-
-  /** The former leader tab has passed writes to a claim. Only its credentials can tell whose they are. */
-  inherit(claim: string, credentials: readonly string[], done: () => void): void {
-    this.credentials.inherit(credentials, (isAccepted) => {
-      this.#hadOtherLogin ||= isAccepted;
-      this.writes.authors.identified(claim, isAccepted ? this.#users?.[0] : undefined);
-      this.outbox.whenSaved(done);
-    });
-  }
-
-  /** The application has another credential, which may be another user's. */
-  renewCredential(): void {
-    const name = this.writes.authors.expectLogin();
-    if (name !== undefined)
-      this.credentials.keepUntilAnswered((isAccepted) => {
-        this.#hadOtherLogin ||= isAccepted;
-        name(isAccepted ? this.#users?.[0] : undefined);
-      });
-    this.claim();
-    this.#renewedSerial = this.credentials.renew();
+  /** Makes the storage the present user's. Call once the stored groups are listed. */
+  enter(): void {
+    if (!this.writes.authors.enter(this.isBeforeFirstLogin)) return;
+    // Only the server can tell which of the groups are this user's.
+    for (const key of this.#core.groups.keys()) {
+      this.#environment.levels.set(key, "none");
+      if (this.#hasRoom()) this.#core.selection.add(key);
+    }
   }
 
   /** Undefined until the server has answered on this link. */
@@ -385,7 +359,7 @@ export class ServerLink implements CoreRole {
     this.answers.restart(this.#core.selection.selections.groups);
     this.writes.sender.linkUp();
     this.#greeting.linkUp(server);
-    this.credentials.linkUp(server, this.writes.authors.hasUnknownClaim);
+    this.credentials.linkUp(server);
     this.#downloads.linkUp(server, this.#core.now());
     this.#greet(server);
   }
@@ -539,10 +513,9 @@ export class ServerLink implements CoreRole {
     }
     if (reply.accepted > 0 && !this.#admitLogin(server, reply)) return;
     this.credentials.onReply(reply);
-    if (this.credentials.isAccepted && reply.serial >= this.#renewedSerial) this.#onAccepted(server, reply);
+    if (this.#isLoggedIn) this.#onAccepted();
     if (reply.accepted > 0) this.retention.loggedIn(server);
     if (reply.accepted === 0) {
-      if (this.credentials.isRejected && this.credentials.status === "refused") this.writes.authors.refused();
       this.#forgetAnswers(server);
       this.#environment.endProbes();
       if (this.credentials.isRejected) this.credentials.tellLender();
@@ -564,10 +537,9 @@ export class ServerLink implements CoreRole {
   /** Returns false, and ends the login, if it is another account's. */
   #admitLogin(server: Peer, { serial, accepted }: CredentialReply): boolean {
     const { credentials, writes } = this;
-    if (credentials.isReplaced(serial)) return true;
     const wasMistaken = this.#isMistaken;
     this.#isMistaken =
-      !!this.#users && !writes.authors.admit(this.#users, accepted >= credentials.count, credentials.areLent);
+      !!this.#users && !writes.authors.admit(this.#users, accepted >= credentials.count);
     if (!this.#isMistaken) {
       // The answers to the selections may have been dropped.
       if (wasMistaken) {
@@ -577,20 +549,15 @@ export class ServerLink implements CoreRole {
       return true;
     }
     const message =
-      "the credential belongs to another account than this client; writes wait until its own user signs in. Start a client with another option user for that account";
+      "the credential belongs to another account than this client; writes wait until its own user signs in. Start a client with another user and storage for that account";
     if (!wasMistaken) this.#core.notice("CREDENTIAL_REFUSED", message);
     credentials.withdraw(serial);
     this.#forgetAnswers(server);
     return false;
   }
 
-  #onAccepted(server: Peer, { validMs }: CredentialReply): void {
-    // The levels of the former user say nothing about the writes of this one.
-    if (this.writes.loggedIn(this.#users, validMs < Number.MAX_SAFE_INTEGER) || this.#hadOtherLogin) {
-      this.#hadOtherLogin = false;
-      this.#forgetAnswers(server);
-      this.#core.selection.tick();
-    }
+  #onAccepted(): void {
+    for (const group of this.#environment.table.active) this.writes.uploads.resume(group);
     // A page that has ended did not release its selections. Nothing would correct such a level before it has refused a write.
     const { levels } = this.#environment;
     for (const [key, { level }] of levels.entries)

@@ -27,24 +27,8 @@ export interface Lender {
   rejected(credentials: readonly string[], areLent: boolean): void;
 }
 
-interface Replaced {
-  readonly serial: number;
-  readonly credentials: readonly string[];
-  /** How often they are still presented before the newest ones. */
-  tries: number;
-  /** Whether they have had their second turn on this link. */
-  isRepeated?: boolean;
-  done(isAccepted: boolean): void;
-}
-
 /** The part of a credential's time after which the next one is fetched. */
 const RENEW_AFTER = 4 / 5;
-/** A trial ends after so many heartbeats: a server whose `identify` throws for an old credential never answers. */
-const TRIAL_HEARTBEATS = 5;
-/** Replaced credentials are presented so often, with growing pauses that outlast a slow `identify`. */
-const REPLACED_TRIES = 5;
-/** And so often on each link, once an answer to the newest ones has shown that `identify` works. The login waits meanwhile. */
-const REPEATED_TRIES = 2;
 
 export class OwnCredentials {
   lender: Lender | undefined;
@@ -61,14 +45,8 @@ export class OwnCredentials {
   #fetches = 0;
   #serial = 0;
   #answered = 0;
-  /** The serial of credentials that were fetched offline, and are presented only to learn their user. */
-  #trial = 0;
-  /** Credentials that the application has replaced before a server named their user. They are presented first. */
-  readonly #replaced = new Set<Replaced>();
-  /** Another tab's, which join them once this one has credentials too. */
-  #inherited: Replaced | undefined;
-  /** Those of them that were presented last, unless the newest ones have followed. */
-  #presented: Replaced | undefined;
+  /** Credentials with a lower serial are from before the application's last `renewCredential`. */
+  #wanted = 0;
   #isFetching = false;
   #renewAt = Number.NEGATIVE_INFINITY;
   /** While fetching brings nothing that is accepted, and while a presentation has no answer. */
@@ -100,7 +78,12 @@ export class OwnCredentials {
 
   /** Whether the credentials that were presented last are accepted. Until then the server may change the link's user. */
   get isAccepted(): boolean {
-    return this.#status === "accepted" && this.#answered === this.#serial && this.#presented === undefined;
+    return this.#status === "accepted" && this.#answered === this.#serial;
+  }
+
+  /** Whether they are also the application's newest. Those may give other rights, so writes wait for them. */
+  get isCurrent(): boolean {
+    return this.isAccepted && this.#serial >= this.#wanted;
   }
 
   /** Whether the server has said that they do not count. */
@@ -114,15 +97,9 @@ export class OwnCredentials {
     this.#environment.loginChanged(status);
   }
 
-  /** `isUnknown`: writes were made under the newest credentials, and the next ones may be another user's. */
-  linkUp(server: Peer, isUnknown: boolean): void {
+  linkUp(server: Peer): void {
     this.#server = server;
     this.#setStatus("pending");
-    for (const each of this.#replaced) each.isRepeated = false;
-    if (isUnknown && Math.max(this.#answered, this.#trial) < this.#serial) {
-      this.#trial = this.#serial;
-      this.#renewAt = this.#core.now() + TRIAL_HEARTBEATS * this.#environment.heartbeatMs;
-    }
     if (this.#core.now() < this.#renewAt) this.present();
     else if (!this.#isFetching) this.renew();
   }
@@ -132,8 +109,14 @@ export class OwnCredentials {
     this.#setStatus("offline");
   }
 
-  /** Asks the application now. The answer to an earlier call no longer counts. Returns the serial of this call. */
-  renew(): number {
+  /** The application has another credential. */
+  replace(): void {
+    this.renew();
+    this.#wanted = this.#fetches;
+  }
+
+  /** Asks the application now. The answer to an earlier call no longer counts. */
+  renew(): void {
     const serial = ++this.#fetches;
     this.#isFetching = true;
     this.#renewAt = Number.NEGATIVE_INFINITY;
@@ -148,16 +131,11 @@ export class OwnCredentials {
         if (this.#status !== "pending") return this.#environment.wake();
       } else {
         this.#use(credentials, serial, lent !== undefined);
-        if (this.#inherited && credentials.length > 0) {
-          this.#replaced.add(this.#inherited);
-          this.#inherited = undefined;
-        }
         if (own !== undefined) this.#environment.fetched(own);
       }
       this.present();
       this.#environment.wake();
     });
-    return serial;
   }
 
   #use(credentials: readonly string[], serial: number, areLent: boolean): void {
@@ -187,30 +165,9 @@ export class OwnCredentials {
     this.present();
   }
 
-  /** Whether credentials are presented only to learn the user of earlier writes. */
-  isReplaced(serial: number): boolean {
-    return [...this.#replaced].some((each) => each.serial === serial);
-  }
-
   /** Call when the reply that has made `isRejected` true has been handled. */
   tellLender(): void {
     this.lender?.rejected(this.#withdrawn ?? this.#credentials, this.areLent);
-  }
-
-  /** The newest credentials are about to be replaced. Calls back once the server has answered them. */
-  keepUntilAnswered(done: Replaced["done"]): void {
-    this.#replaced.add({ serial: this.#serial, credentials: this.#credentials, tries: REPLACED_TRIES, done });
-  }
-
-  /** Like `keepUntilAnswered`, for credentials that this node has not fetched. */
-  inherit(credentials: readonly string[], done: Replaced["done"]): void {
-    this.#inherited = { serial: ++this.#fetches, credentials, tries: REPLACED_TRIES, done };
-    this.renew();
-  }
-
-  /** Asks the application, unless that was done before. */
-  fetchOnce(): void {
-    if (this.#fetches === 0) this.renew();
   }
 
   /** Presents the credentials until they are answered. */
@@ -221,36 +178,19 @@ export class OwnCredentials {
   }
 
   #post(): void {
-    if (this.#server === undefined) return;
-    const replaced = [...this.#replaced].find(({ tries }) => tries > 0);
-    if (replaced !== undefined) replaced.tries--;
-    this.#presented = replaced;
-    const { serial = this.#serial, credentials = this.#credentials } = replaced ?? {};
-    this.#server.postNow(encodeMessage({ kind: "credential", isReply: false, serial, credentials }));
+    const [serial, credentials] = [this.#serial, this.#credentials];
+    this.#server?.postNow(encodeMessage({ kind: "credential", isReply: false, serial, credentials }));
   }
 
   onReply({ serial, accepted, validMs }: CredentialReply): void {
-    const replaced = [...this.#replaced].find((each) => each.serial === serial);
-    const isReplaced = replaced !== undefined && this.#replaced.delete(replaced);
-    // The application may have replaced the credentials of a trial long ago, so it is not told of their refusal.
-    const failure = isReplaced || serial === this.#trial ? "pending" : validMs === 0 ? "expired" : "refused";
-    const status = accepted > 0 ? "accepted" : failure;
+    const status = accepted > 0 ? "accepted" : validMs === 0 ? "expired" : "refused";
     if (status === "expired" && this.#status !== "expired") {
       this.#core.notice("CREDENTIAL_EXPIRED", "the credential has expired; writes wait until there is a new one");
     }
     this.#setStatus(status);
     this.#answered = serial;
-    replaced?.done(accepted > 0);
-    if (isReplaced && serial !== this.#serial) this.present();
     if (serial !== this.#serial) return;
-    // Silence names no user, so their writes wait.
-    const silent = [...this.#replaced].filter(({ isRepeated }) => !isRepeated);
-    for (const each of silent) [each.tries, each.isRepeated] = [REPEATED_TRIES, true];
-    if (silent.length > 0) return this.present();
-    // This answers an earlier presentation.
-    if (this.#presented !== undefined && !isReplaced) return;
     this.#repeat = undefined;
-    if (isReplaced || serial === this.#trial) return void (serial === this.#fetches && this.renew());
     const refused = status === "expired" ? this.#refused : this.#credentials.length - accepted;
     if (refused > this.#refused) {
       const which =
@@ -267,7 +207,7 @@ export class OwnCredentials {
 
   tick(now: number): void {
     if (this.#server === undefined) return;
-    if (this.#repeat !== undefined && (this.#trial !== this.#fetches || now < this.#renewAt)) {
+    if (this.#repeat !== undefined) {
       if (this.#repeat.take(now)) this.#post();
     } else if (!this.#isFetching && now >= this.#renewAt && (this.#refetch?.take(now) ?? true)) this.renew();
   }

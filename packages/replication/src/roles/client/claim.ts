@@ -1,18 +1,12 @@
-// Derives a name for a client's user before a server has identified that user; see `Authors`.
+// The name by which releases up to 0.6.0 have stored the author of writes, if they lacked the option `user`; see `storage-user.ts`.
 import { urlToBase64 } from "../../basics/bytes.ts";
-import { CHANGING, CONSTANT } from "../../clients/protocol/writes/authors.ts";
+import type { CredentialSource } from "../../clients/access/access-options.ts";
 import { nodeDigits } from "../../core/node-name.ts";
-import type { ResolvedNodeOptions } from "../../node/settings.ts";
 
-type Login = Partial<Pick<ResolvedNodeOptions, "user" | "credential">>;
-
-/** Made of hashes, because it is stored. `fetched`: what the function `credential` has just returned. */
-export function claimOf({ user, credential }: Login, fetched?: readonly string[]): string | undefined {
-  const isFunction = typeof credential === "function";
-  const [first] = isFunction ? (fetched ?? []) : [credential].flat();
+/** `credentials`: what the source has given. */
+export function claimOf(source: CredentialSource, [first]: readonly string[]): string | undefined {
   const subject = subjectOf(first);
-  const claim = first && (subject ? "" : isFunction ? CHANGING : CONSTANT) + nodeDigits(subject || first);
-  return user === undefined ? claim : `${nodeDigits(user)}=${claim ?? ""}`;
+  return first && (subject ? "" : typeof source === "function" ? "~" : "!") + nodeDigits(subject || first);
 }
 
 /** The issuer and subject of a JSON Web Token, which stay the same when it is renewed. The server verifies the token. */

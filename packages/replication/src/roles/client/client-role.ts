@@ -10,6 +10,7 @@ import { isRecounting } from "../../core/group/actor-layout.ts";
 import { actorsWith } from "../../clients/common/write-ids.ts";
 import { isRandomId, nodeDigits } from "../../core/node-name.ts";
 import { RETAINED_INDEX } from "../../clients/protocol/writes/retained-runs.ts";
+import { NOBODY } from "../../clients/protocol/writes/storage-user.ts";
 import { ReplicationError } from "../../error.ts";
 import { known, loadUnlessDeleted } from "../../node/groups.ts";
 import { LocalRole } from "../../node/local-role.ts";
@@ -20,11 +21,9 @@ import type { SignalOptions } from "../../basics/option-checks.ts";
 import type { PeerId } from "../../transport.ts";
 import { waitFor } from "../../basics/waiting.ts";
 import type { Watchers } from "../../basics/watchers.ts";
+import { checkStorageUser } from "./own-storage.ts";
 import { readLevels } from "./stored-levels.ts";
 import { readOutbox } from "./stored-outbox.ts";
-
-/** A claim that no credential has. */
-const NOBODY = "-";
 
 /** How long `open` waits for the server's answer before it goes on with what is known here. */
 const ANSWER_MS = 2000;
@@ -39,7 +38,8 @@ export async function prepareClient(
   source: CredentialSource,
 ): Promise<(hooks: NodeHooks) => LocalRole> {
   const [levels, outbox] = await Promise.all([readLevels(parts.storage), readOutbox(parts.storage, parts.starts)]);
-  return (hooks) => new ClientRole(new ClientSession(parts, source, { levels, outbox }, hooks), parts.pins, hooks);
+  const memory = { levels, outbox, opener: await checkStorageUser(parts, outbox) };
+  return (hooks) => new ClientRole(new ClientSession(parts, source, memory, hooks), parts.pins, hooks);
 }
 
 class ClientRole extends LocalRole {
@@ -75,7 +75,7 @@ class ClientRole extends LocalRole {
     await super.start(former, signal);
     // A store with peers and no outbox was a member's, so its deletions are not a guest's.
     if (former?.peers.length && !stored) outbox.record.claim = NOBODY;
-    this.#link.claim();
+    this.#link.enter();
     const isRenamed = former?.nodeId !== driver.id;
     const isFirst = former !== undefined && (isRenamed || this.#link.isBeforeFirstLogin);
     const wasGuest = former !== undefined && isRenamed && this.#link.isBeforeFirstLogin;
@@ -154,8 +154,6 @@ class ClientRole extends LocalRole {
     const { driver } = this;
     const { credentials } = this.#link;
     const isDecided = (): boolean => {
-      // If the node closed before the function `credential` has answered, a deletion would count as the last user's.
-      if (needed === "delete" && credentials.isFetching && this.#link.writes.authors.expectsLogin) return false;
       if (!this.#lacks(key, needed)) return true;
       // Only reading is worth waiting for a link: a deletion is sent later.
       if (credentials.status === "offline") return needed !== "read";
@@ -182,7 +180,6 @@ class ClientRole extends LocalRole {
     try {
       // Asked for as a type that it cannot have, the server names the right one, and sends no content.
       const isNowhere = !groups.has(key) && (await this.probe(key, "-", signal));
-      this.#link.learnUser();
       await this.#require({ id, key }, "delete", signal);
       if (unseenType !== undefined) {
         this.driver.core.checkWritable();
@@ -204,7 +201,7 @@ class ClientRole extends LocalRole {
   }
 
   override renewCredential(): void {
-    this.#link.renewCredential();
+    this.#link.credentials.replace();
   }
 
   override connect(address: string, options: SignalOptions): Promise<PeerId> {

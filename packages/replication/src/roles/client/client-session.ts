@@ -4,6 +4,7 @@ import { type CredentialSource, checkCredentials } from "../../clients/access/ac
 import { callWithin } from "../../clients/access/deadline.ts";
 import type { OutboxRecord } from "../../clients/protocol/writes/outbox.ts";
 import { RETAINED_BATCH } from "../../clients/protocol/writes/retained-runs.ts";
+import type { StorageUser } from "../../clients/protocol/writes/storage-user.ts";
 import type { LoginStatus } from "../../clients/protocol/own-credentials.ts";
 import type { OwnLevel } from "../../core/own-levels.ts";
 import { type ClientRoleEnvironment, ServerLink } from "../../clients/protocol/link.ts";
@@ -24,11 +25,13 @@ const WRITE_AFTER_MS = 100;
 export interface ClientMemory {
   readonly levels: ReadonlyMap<string, OwnLevel>;
   readonly outbox: OutboxRecord | undefined;
+  readonly opener: StorageUser;
 }
 
 export class ClientSession implements ClientRoleEnvironment {
   declare readonly levels: ReadonlyMap<string, OwnLevel>;
   declare readonly outbox: OutboxRecord | undefined;
+  declare readonly opener: StorageUser;
   declare readonly dialler: ServerDialler;
   readonly loginWatchers: Watchers<(status: LoginStatus) => void> = new Watchers();
   declare readonly driver: Driver;
@@ -42,10 +45,11 @@ export class ClientSession implements ClientRoleEnvironment {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #written: Promise<void> = Promise.resolve();
 
-  constructor(parts: NodeParts, source: CredentialSource, { levels, outbox }: ClientMemory, hooks: DriverHooks) {
+  constructor(parts: NodeParts, source: CredentialSource, { levels, outbox, opener }: ClientMemory, hooks: DriverHooks) {
     this.#source = source;
     this.levels = levels;
     this.outbox = outbox;
+    this.opener = opener;
     this.start = parts.starts + 1;
     this.driver = new Driver(parts, {
       ...hooks,
@@ -60,8 +64,8 @@ export class ClientSession implements ClientRoleEnvironment {
     void this.#fetch().then((credentials) => (this.driver.isStopped ? undefined : answer(credentials)));
   }
 
-  claim(fetched?: readonly string[]): string | undefined {
-    return claimOf(this.driver.options, fetched);
+  claimOf(credentials: readonly string[]): string | undefined {
+    return claimOf(this.#source, credentials);
   }
 
   async #fetch(): Promise<readonly string[] | undefined> {

@@ -1,10 +1,9 @@
 // Waits in line for the store, and holds it when this tab's turn has come.
 import { type StorageBackend, StorageError } from "@coppice/storage";
 import { whenAborted } from "@coppice/storage/basics";
-import { checkCredentials } from "../../clients/access/access-options.ts";
-import { claimOf } from "../client/claim.ts";
+import { fetchCredentials } from "../../clients/access/access-options.ts";
 import type { ServerLink } from "../../clients/protocol/link.ts";
-import { CHANGING } from "../../clients/protocol/writes/authors.ts";
+import { nameOf } from "../../clients/protocol/writes/storage-user.ts";
 import { abandon } from "../../node/abandon.ts";
 import { type BaseNode, roleOf } from "../../node/base-node.ts";
 import type { NodeKind, NodeOptions } from "../../node/node-options.ts";
@@ -22,10 +21,8 @@ const LOCKED_TRIES = 20;
 const LOCKED_PAUSE_MS = 25;
 const FAILED_PAUSE_MS = 1000;
 
-/** A tab sends its number when it begins to fetch its credentials, and again with the result. */
-type Claim = readonly [id: number, fetched?: readonly string[], claim?: string | undefined];
-/** A credential from a function, to which a guest has passed writes. The next leader's own call may return another one. */
-type Passed = readonly [claim: string, credentials: readonly string[]];
+/** A tab with a user asks for the lead. Release 0.6.0 needs the first two elements, and may send no name. */
+type Claim = readonly [id: number, fetched?: readonly string[], name?: string | undefined];
 
 export interface CandidateEnvironment {
   readonly name: string;
@@ -34,6 +31,8 @@ export interface CandidateEnvironment {
   readonly transport: (() => Transport) | undefined;
   readonly formerStores: readonly StorageBackend[];
   readonly shelf: Shelf;
+  /** See `HolderLink.user`. */
+  user(): string | undefined;
   /** This tab had its turn, and could not start the node. It lines up again. */
   failed(error: unknown): void;
 }
@@ -44,8 +43,6 @@ export class Candidate {
   #term: AbortController | undefined;
   /** That of the last term in which this tab has led. */
   #led: AbortSignal | undefined;
-  /** Kept in memory only, until a leader has learned its user. */
-  #passed: Passed | undefined;
   #ended: Promise<void> = Promise.resolve();
   #retry: ReturnType<typeof setTimeout> | undefined;
 
@@ -57,7 +54,7 @@ export class Candidate {
     browser.document?.addEventListener("resume", () => this.#lineUp(), { signal });
     onPageCache("pagehide", signal, () => this.#withdraw());
     onPageCache("pageshow", signal, () => this.#lineUp());
-    lendCredentials(environment.name, environment.options, signal, async () =>
+    lendCredentials(environment.name, environment.options.user, signal, async () =>
       this.#led?.aborted === false ? undefined : await this.#credentials(),
     );
     this.#lineUp();
@@ -69,49 +66,25 @@ export class Candidate {
     await this.#ended;
   }
 
-  /** Asks a leader without a credential to give way, if this tab has one. With `isNamed`, the option `user` is proof of that. */
-  async claim(isNamed?: boolean): Promise<void> {
-    if (this.#led?.aborted === false) return;
+  /** Asks a leader without a credential to give way, if this tab has a user. */
+  claim(): void {
     const { name, options } = this.#environment;
-    const id = Math.random();
-    postOnce(`${name} lead`, [id] satisfies Claim);
-    const fetched = isNamed ? [] : ((await this.#credentials()) ?? []);
-    const claim = isNamed || fetched.length > 0 ? claimOf(options, fetched) : undefined;
-    postOnce(`${name} lead`, [id, fetched, claim] satisfies Claim);
+    if (options.user !== undefined && this.#led?.aborted !== false)
+      postOnce(`${name} lead`, [0, [], nameOf(options.user)] satisfies Claim);
   }
 
-  #answerClaims(link: ServerLink | undefined, signal: AbortSignal, giveWay: () => void): void {
-    if (link === undefined) return;
-    const [{ name }, { authors }] = [this.#environment, link.writes];
-    /** For each tab that is fetching its credentials, the writes from before it began. */
-    const earlier = new Map<number, typeof authors.unclaimed>();
-    const onClaim = async ([id, fetched, claim]: Claim): Promise<void> => {
-      if (fetched === undefined) return void earlier.set(id, authors.unclaimed);
-      if (!claim || (await this.#credentials())?.length !== 0 || signal.aborted) return void earlier.delete(id);
-      // The other tab has been writing through this one. To the next leader, those writes would look like the last user's.
-      if (!authors.hasUnknownClaim) {
-        const passed = this.#passed?.[0] === link.outbox.record.pending ? this.#passed : undefined;
-        // A function may return another credential each time, so a second guest keeps the claim that the first has taken.
-        const [taken, credentials] = passed && claim[0] === CHANGING ? passed : [claim, fetched];
-        authors.passTo(taken, link.isBeforeFirstLogin, earlier.values().next().value ?? []);
-        if (authors.hasUnknownClaim) postOnce(`${name} passed`, (this.#passed = [taken, credentials]));
-      }
+  #answerClaims(link: ServerLink | undefined, signal: AbortSignal): void {
+    const onClaim = async ([, , name]: Claim): Promise<void> => {
+      if (link === undefined || !name || (await this.#credentials())?.length !== 0) return;
       await new Promise((resolve) => link.outbox.whenSaved(resolve));
-      giveWay();
+      if (!signal.aborted) this.#lineUp();
     };
-    openChannel<Claim, never>(`${name} lead`, signal, (claim) => void onClaim(claim));
+    openChannel<Claim, never>(`${this.#environment.name} lead`, signal, (claim) => void onClaim(claim));
   }
 
   /** Undefined if the application's function fails. */
-  async #credentials(): Promise<readonly string[] | undefined> {
-    const { credential = [] } = this.#environment.options;
-    try {
-      return checkCredentials(
-        typeof credential === "function" ? await credential({ signal: this.#life.signal }) : credential,
-      );
-    } catch {
-      return undefined;
-    }
+  #credentials(): Promise<readonly string[] | undefined> {
+    return fetchCredentials(this.#environment.options.credential ?? [], this.#life.signal).catch(() => undefined);
   }
 
   #withdraw(): void {
@@ -133,22 +106,14 @@ export class Candidate {
 
   async #hold(signal: AbortSignal): Promise<void> {
     const { name, options, formerStores } = this.#environment;
-    let link: ServerLink | undefined;
-    const inherit = (): void => this.#passed && link?.inherit(...this.#passed, () => postOnce(`${name} passed`, null));
-    // The message may arrive before or after the lock.
-    openChannel<Passed | null, never>(`${name} passed`, signal, (passed) => {
-      this.#passed = passed ?? undefined;
-      inherit();
-    });
     const release = await takeLock(name, signal);
     try {
       const notices: Notice[] = [];
       const node = await this.#start(notices, signal);
-      link = roleOf(node).driver.serverLink;
+      const link = roleOf(node).driver.serverLink;
       if (link !== undefined) link.credentials.lender = new LentCredentials(name, link, signal);
-      inherit();
       await takeIn(node, formerStores, this.#environment.kind);
-      this.#answerClaims(link, signal, () => void (signal.aborted || this.#lineUp()));
+      this.#answerClaims(link, signal);
       this.#led = signal;
       void new Holder(name, node, notices, this.#environment.shelf, signal);
       await whenAborted(signal);
@@ -164,7 +129,7 @@ export class Candidate {
     for (let tries = 1; ; tries++) {
       try {
         return await kind.start(
-          { ...options, onNotice, ...(transport && { transport: transport() }) },
+          { ...options, user: this.#environment.user(), onNotice, ...(transport && { transport: transport() }) },
           signal,
           (driver, group) => {
             // A rebase needs the type, and the tab that has the group open has it.

@@ -19,7 +19,7 @@ import { type FormerCopy, Reset } from "./reset.ts";
 import { placesIn } from "./write-order.ts";
 
 /** What a copy needs of its `TabDriver`. */
-type CopyDriver = Driver & { readonly provisional: ProvisionalWrites; resets: number; renewals: number };
+type CopyDriver = Driver & { readonly provisional: ProvisionalWrites; resets: number };
 
 export class GroupCopy {
   declare readonly group: Group;
@@ -32,8 +32,6 @@ export class GroupCopy {
   readonly awaited: Map<(outcome: Outcome) => void, Dot> = new Map();
   /** Own runs that no holder has stored yet. */
   outbox: Run[] = [];
-  /** See `Copy.owners`. It is emptied once all writes are stored. */
-  readonly owners: Map<number, string | undefined> = new Map();
   /** Calls under way that need the subscription. */
   calls = 0;
   /** See `Update.resets`. */
@@ -104,8 +102,6 @@ export class GroupCopy {
       places: placesIn(this.#driver.provisional.sequence, this.group.key, runs),
       isAltered: this.#mustBeReset(),
       resets: this.resets,
-      owners: this.owners,
-      isRenewing: this.#driver.renewals > 0,
     };
   }
 

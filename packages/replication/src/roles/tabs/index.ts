@@ -7,6 +7,7 @@ import { type BaseNode, roleOf } from "../../node/base-node.ts";
 import { noticeListener } from "../../node/default-notices.ts";
 import { type OptionNames, checkNames, invalid } from "../../basics/option-checks.ts";
 import type { PeerId, Transport } from "../../transport.ts";
+import { requireUser } from "../client/own-storage.ts";
 import { browser } from "./browser.ts";
 import { Candidate } from "./candidate.ts";
 import { closeOnRequest, closeTabs } from "./close-tabs.ts";
@@ -84,6 +85,7 @@ function sharedBackend(options: NodeOptions): StorageBackend {
   if ([options, ...Object.values(policies)].some(({ durability }) => durability === "snapshot")) {
     throw invalid('tabs needs a journal: use durability "log"');
   }
+  requireUser(options);
   return storage;
 }
 
@@ -105,8 +107,10 @@ async function start<Made extends BaseNode>(
     transport: shared.transport,
     formerStores: shared.formerStores ?? [],
     shelf: link.shelf,
+    user: () => link.user,
     failed,
   });
+  link.onGuest = () => candidate.claim();
   const close = (): Promise<void> => {
     link.close();
     return candidate.close();
@@ -120,15 +124,14 @@ async function start<Made extends BaseNode>(
       driver = tab.driver;
       const role = roleOf(tab.node) as TabRole;
       // A leader that was accepted and has no credential now has signed out, and stays.
-      // The others are also asked offline: this tab's writes need their user before a server has answered.
-      const claim = (isNamed?: boolean): void => {
-        if (role.login && !role.wasAccepted) void candidate.claim(isNamed);
+      const claim = (): void => {
+        if (role.login && !role.wasAccepted) candidate.claim();
       };
       role.loginWatchers.add((login) => login === "refused" && claim());
       role.onRenewal = claim;
-      claim(options.user !== undefined);
+      claim();
       closeOnRequest(name, tab.node, link.signal);
-      // The user may sign in as another in the next tab, and this one may be frozen by then.
+      // This tab may be frozen before its next commit.
       for (const type of ["visibilitychange", "freeze"])
         browser.document?.addEventListener(type, () => tab.driver.passWrites(), { signal: link.signal });
       resolve(tab.node);

@@ -1,8 +1,7 @@
 // Lets the leader log in with another tab's credentials when its own do not count. They are kept in memory only.
-import { claimOf } from "../client/claim.ts";
 import type { ServerLink } from "../../clients/protocol/link.ts";
 import type { Lender } from "../../clients/protocol/own-credentials.ts";
-import type { NodeOptions } from "../../node/node-options.ts";
+import { nameOf } from "../../clients/protocol/writes/storage-user.ts";
 import { openChannel } from "./browser.ts";
 
 type Credentials = readonly string[];
@@ -10,6 +9,7 @@ type Credentials = readonly string[];
 interface Offer {
   readonly tab: number;
   readonly credentials: Credentials;
+  /** The name of its user; see `storage-user.ts`. */
   readonly claim: string | undefined;
 }
 
@@ -19,14 +19,14 @@ type Message = "joined" | "wanted" | Offer;
 /** Answers the leader until the signal fires. `fetch` resolves to undefined if this tab has no answer. */
 export function lendCredentials(
   name: string,
-  options: NodeOptions,
+  user: string | undefined,
   signal: AbortSignal,
   fetch: () => Promise<Credentials | undefined>,
 ): void {
   const tab = Math.random();
   const offer = async (): Promise<void> => {
     const credentials = await fetch();
-    if (credentials) post({ tab, credentials, claim: claimOf(options, credentials) });
+    if (credentials) post({ tab, credentials, claim: nameOf(user) });
   };
   const post = openChannel<Message, Message>(`${name} credentials`, signal, (message) => {
     if (message === "wanted") void offer();
@@ -83,8 +83,6 @@ export class LentCredentials implements Lender {
 
   #next(): Credentials | undefined {
     const { authors } = this.#link.writes;
-    // The writes under an unknown credential wait for the server's answer to that one.
-    if (this.#failed?.length === 0 && authors.hasUnknownClaim) return undefined;
     return [...this.#offers.values()].find(({ claim }) => authors.mayBorrow(claim))?.credentials;
   }
 

@@ -124,17 +124,12 @@ export class TabRole extends LocalRole implements TabCalls {
   }
 
   override renewCredential(): void {
-    const { driver } = this;
-    // The writes so far belong to the former login, and later ones do not.
-    driver.passWrites(true);
-    driver.renewals++;
     this.onRenewal?.();
-    driver.link.post("node", ["renewCredential", undefined, {}]);
-    // Any reply brings a status.
-    driver.link.call("tick", []).then(
-      () => driver.renewals--,
-      () => {},
-    );
+    this.driver.link.post("node", ["renewCredential", undefined, {}]);
+  }
+
+  override get user(): string | undefined {
+    return this.driver.link.user;
   }
 
   override addresses(): readonly string[] {

@@ -23,19 +23,13 @@ export interface GroupNotes {
 export interface OutboxRecord {
   /** The number of the start that has stored it. */
   readonly start?: number;
-  /** The user of the last accepted login. */
+  /** The account of the last accepted login. */
   user?: string | undefined;
-  /** The claim of that login, and a later one that no server has accepted yet. See `Authors`. */
+  /** The name under which that login was made, and that of a later user whom no server has accepted yet. See `storage-user.ts`. */
   claim?: string | undefined;
   pending?: string | undefined;
-  /** That login had an opaque credential with a lifetime, from a function. So the same user will bring another one. */
-  expires?: boolean;
-  /** Claims that pass to a user at the next start, because their credentials can then no longer be presented. */
-  assumed?: [claim: string, user: string][];
-  /** Whether logins of more than one user have been accepted. */
+  /** Whether a release up to 0.6.0 has accepted logins of more than one user. */
   isShared?: true;
-  /** The last claim to which a leader without a credential has given way. That was a sign-in, so it may be a second person's. */
-  passed?: string;
   /** By the hash of the option `user`: its account, and then the users of the other credentials of its last login. */
   accounts?: Record<string, readonly string[]>;
   /** See `RebaseRequest.guest`. */
