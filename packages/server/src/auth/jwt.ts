@@ -12,7 +12,8 @@ export interface JwtOptions {
   readonly keys: JwtKeys;
   /**
    * The claim `aud` must name one of these, so that a token for another service is refused. With an `issuer`, a token without
-   * `aud` may name it in `client_id` or `azp`. If the option is left out, `issuer` is required and all its tokens are accepted.
+   * `aud` may name it in `client_id` or `azp`. If the option is left out, `issuer` is required, and only tokens without
+   * `aud` are accepted.
    */
   readonly audience?: string | readonly string[];
   /** The required value of the claim `iss`. Set it if several issuers share keys. Default: any. */
@@ -153,6 +154,9 @@ function checkRecipient(
       `"iss" is ${JSON.stringify(claims.iss) ?? "missing"}, but the configured issuer is ${JSON.stringify(issuer)}`,
     );
   }
+  // RFC 7519, 4.1.3: a recipient that `aud` does not name must refuse the token.
+  if (audiences === undefined && claims.aud !== undefined)
+    throw new Error(`"aud" is ${JSON.stringify(claims.aud)}, but no audience is configured: set it if it names this service`);
   if (audiences === undefined) return;
   // Cognito's access tokens and Clerk's session tokens name only the application that asked for them.
   const candidates = issuer === undefined ? ["aud"] : ["aud", "client_id", "azp"];

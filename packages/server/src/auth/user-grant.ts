@@ -22,7 +22,7 @@ export interface UserGrantEnvironment {
   countNewGroup(): void;
 }
 
-/** The last level of one group, and who follows it. A stream cannot pause, so it counts until there is another. */
+/** The last level of one group, and who follows it. A stream cannot pause, so it counts until there is another, or the stream ends. */
 class Decision {
   readonly listeners = new Set<() => void>();
   level: Level | undefined;
@@ -72,7 +72,7 @@ export class UserGrant extends Grant {
       credential,
       user,
     );
-    this.#interval = setInterval(() => this.recheck(""), environment.access.recheckIntervalMs).unref();
+    this.#interval = setInterval(() => this.#recheck(() => this.#rights.recheckAll()), environment.access.recheckIntervalMs).unref();
   }
 
   override get user(): User {
@@ -112,8 +112,12 @@ export class UserGrant extends Grant {
 
   /** Identifies the user again, and decides anew about the groups whose keys begin with `prefix`. */
   recheck(prefix: string): void {
+    this.#recheck(() => this.#rights.recheck(prefix));
+  }
+
+  #recheck(begin: () => void): void {
     if (this.#closedAt !== undefined || !this.#environment.isConnected()) return this.close();
-    this.#rights.recheck(prefix);
+    begin();
     this.#ask();
   }
 
@@ -145,6 +149,7 @@ export class UserGrant extends Grant {
   /** Selects the groups that are new, and passes on the levels that are known. */
   #update(keys: Iterable<string>): void {
     if (this.#rights.isRevoked) this.revoke();
+    if (this.#rights.isUnverified) this.revoke(accessUnavailable());
     for (const key of keys) {
       if (!this.#selected.has(key)) {
         if (this.#rights.isRechecking && this.#decisions.get(key)?.precedesIdentify !== true) continue;
@@ -170,14 +175,14 @@ export class UserGrant extends Grant {
       const giveUp = (): void => first.forEach(([, decision]) => decision?.reject(error));
       if (groups.length === 1) giveUp();
       else if (first.length > 0) setTimeout(giveUp, PATIENCE_MS).unref();
-      if (asked.some(([key]) => this.#hasLostRule(key))) this.revoke(accessUnavailable());
+      if ([...this.#decisions.keys()].some((key) => this.#isSuspended(key))) this.revoke(accessUnavailable());
       if (groups.length > 1 && this.#closedAt === undefined) this.#rights.retryGroups();
       this.#retryLater();
     }
   }
 
-  /** Whether a level rests only on a withdrawn rule. A link pauses such a group, which a stream cannot do. */
-  #hasLostRule(key: string): boolean {
+  /** Whether a level rests only on a withdrawn rule, or its recheck has failed. A link pauses such a group, which a stream cannot do. */
+  #isSuspended(key: string): boolean {
     return this.#decisions.get(key)?.level !== undefined && this.#rights.levelOf(key) === undefined;
   }
 
@@ -186,7 +191,7 @@ export class UserGrant extends Grant {
     this.#retry ??= setTimeout(() => {
       this.#retry = undefined;
       this.#rights.retry();
-      this.recheck(NO_GROUPS);
+      this.#recheck(() => this.#rights.recheck(NO_GROUPS, false));
     }, RETRY_MS).unref();
   }
 }

@@ -18,7 +18,10 @@ export interface IdentifyContext extends AccessContext {
   readonly peer: PeerId | undefined;
 }
 
-/** Authenticates and authorizes clients. If a callback throws or times out, permissions stay unchanged. */
+/**
+ * Authenticates and authorizes clients. If a callback throws or times out in a requested recheck, or in two periodic ones, the
+ * permissions that it decides are suspended until it answers.
+ */
 export interface Access {
   /**
    * Returns the user of a credential, or undefined to refuse it. Each recheck calls it again, so it also revokes

@@ -44,7 +44,8 @@ interface Call {
 }
 
 /**
- * The rights of one credential on one link or HTTP request. Former answers count until new ones arrive.
+ * The rights of one credential on one link or HTTP request. Former answers count until new ones arrive, or until a *strict* question
+ * fails: one of a requested recheck, or one that had failed already when the next periodic recheck began.
  *
  * The groups of a failed batch join a queue. Single retries take them in order, so a group waits for each failing one
  * at most once. Each success also has the queue asked about in parts of half the former size, whether or not those
@@ -57,20 +58,29 @@ export class Rights {
   declare user: User;
   declare rules: CompiledRules;
   isRevoked = false;
+  /** Whether a strict call of `identify` has failed. The link or request must then end. */
+  isUnverified = false;
   readonly #decided = new Map<string, Level>();
   readonly #wanted = new Set<string>();
   /** The queue, with the serial of each group's last failed batch and the size of its next part, 0 if it is isolated. */
   readonly #failed = new Map<string, { readonly serial: number; size: number }>();
   /** See `select`. Each recheck that begins later ends the wait, so frequent ones cannot prolong it. */
   readonly #repeated = new Set<string>();
+  /** The groups with a strict question, each with the serial of the last call before that. */
+  readonly #strict = new Map<string, number>();
+  /** Those of them that have failed. They keep their decision, which sorts them into a lane, but have no level. */
+  readonly #suspended = new Set<string>();
   readonly #calls = new Set<Call>();
   #lastSerial = 0;
   /** The serial before the last halving. Only a later call leads to the next, or parts would multiply before they end. */
   #halvedAt = 0;
   #mayRetry: "no" | "singly" | "in parts" = "no";
-  #identifying: "no" | "yes" | "failed" = "no";
-  /** What the keys begin with that the next recheck concerns. */
+  #isIdentifying = false;
+  /** Whether the last answer of `identify` was a failure. */
+  #hasIdentifyFailed = false;
+  /** What the keys begin with that the next recheck concerns, and whether it is strict. */
   #prefixes: readonly string[] = [];
+  #isStrict = false;
 
   constructor(environment: RightsEnvironment, credential: string, user: User) {
     this.#environment = environment;
@@ -80,14 +90,14 @@ export class Rights {
     this.#wantBelow([""]);
   }
 
-  /** Undefined while there is no decision. */
+  /** Undefined while there is no decision that counts. */
   levelOf(key: string): Level | undefined {
-    return this.rules.levelOf(key) ?? this.#decided.get(key);
+    return this.rules.levelOf(key) ?? (this.#suspended.has(key) ? undefined : this.#decided.get(key));
   }
 
   /** Whether a recheck waits for `identify`. */
   get isRechecking(): boolean {
-    return this.#prefixes.length > 0 || this.#identifying === "yes";
+    return this.#prefixes.length > 0 || this.#isIdentifying;
   }
 
   /** Whether an answer is awaited that may withdraw a right. Retries of failed questions do not count. */
@@ -127,10 +137,19 @@ export class Rights {
     this.#repeated.delete(key);
     this.#wanted.delete(key);
     this.#failed.delete(key);
+    this.#strict.delete(key);
+    this.#suspended.delete(key);
+  }
+
+  /** The periodic recheck. An outage of the application so extends a right by one interval at most. */
+  recheckAll(): void {
+    for (const key of this.#failed.keys()) if (!this.#strict.has(key)) this.#strict.set(key, this.#lastSerial);
+    this.recheck("", this.#hasIdentifyFailed);
   }
 
   /** Has the credential identified again, and then the groups decided whose keys begin with `prefix`. */
-  recheck(prefix: string): void {
+  recheck(prefix: string, isStrict = true): void {
+    this.#isStrict ||= isStrict;
     if (this.#prefixes.includes(prefix)) return;
     this.#prefixes = this.#prefixes.length < PREFIXES_MAX ? [...this.#prefixes, prefix] : [""];
   }
@@ -138,8 +157,9 @@ export class Rights {
   /** Allows failed questions once more; returns whether there are any. */
   retry(): boolean {
     this.retryGroups();
-    if (this.#identifying === "failed") this.recheck("");
-    return this.#failed.size > 0 || this.#identifying === "failed";
+    const retriesIdentify = this.#hasIdentifyFailed && !this.#isIdentifying;
+    if (retriesIdentify) this.recheck("", false);
+    return this.#failed.size > 0 || retriesIdentify;
   }
 
   /** Allows one failed group once more. Unlike `retry`, it may follow a failure at once, because it starts no batch. */
@@ -150,8 +170,7 @@ export class Rights {
   /** Asks what is due. Call at the end of a tick, so that all its groups go into one question. */
   ask(): void {
     // The groups of a failed recheck were decided with the former claims.
-    if (this.#prefixes.length > 0 && this.#identifying !== "yes")
-      this.#identify(this.#identifying === "failed" ? [""] : this.#prefixes);
+    if (this.#prefixes.length > 0 && !this.#isIdentifying) this.#identify(this.#hasIdentifyFailed ? [""] : this.#prefixes);
     const mayRetry = this.#mayRetry;
     if (this.#wanted.size === 0 && mayRetry === "no") return;
     this.#mayRetry = "no";
@@ -165,22 +184,24 @@ export class Rights {
   }
 
   #identify(prefixes: readonly string[]): void {
-    const credential = this.#credential;
-    this.#prefixes = [];
-    this.#identifying = "yes";
+    const [credential, isStrict] = [this.#credential, this.#isStrict];
+    [this.#prefixes, this.#isStrict, this.#isIdentifying] = [[], false, true];
     const repeated = [...this.#repeated];
     this.#environment.identify(credential.text, (identity) => {
       for (const key of repeated) this.#repeated.delete(key);
-      this.#identifying = identity === "unavailable" ? "failed" : "no";
+      [this.#isIdentifying, this.#hasIdentifyFailed] = [false, identity === "unavailable"];
       const isRenewed = credential !== this.#credential;
+      this.isUnverified ||= isStrict && this.#hasIdentifyFailed;
       // Either this answer or that of the renewal may be the older one.
-      if (isRenewed) for (const prefix of prefixes) this.recheck(prefix);
+      if (isRenewed) for (const prefix of prefixes) this.recheck(prefix, isStrict);
       if (identity === "unavailable" || isRenewed) this.#wantBelow(prefixes);
       else if (identity === "refused") this.isRevoked = true;
       else {
         if (identity.id !== this.user.id) for (const key of this.#environment.selected) this.deselect(key);
         this.#setUser(identity, prefixes);
       }
+      for (const key of isStrict ? this.#wanted : [])
+        if (prefixes.some((prefix) => key.startsWith(prefix))) this.#strict.set(key, this.#lastSerial);
       this.#environment.answered();
     });
   }
@@ -222,8 +243,7 @@ export class Rights {
       // The end of a renewal or recheck asks again about every group without a decision.
       const defers = (level: Level): boolean => isReplaced || (level === "none" && yields && this.isRechecking);
       if (levels !== undefined) this.#accept(call, keys, levels, defers);
-      else this.#fail(call);
-      this.#environment.answered(keys);
+      this.#environment.answered(levels === undefined ? [...new Set([...keys, ...this.#fail(call)])] : keys);
     });
     return true;
   }
@@ -244,6 +264,7 @@ export class Rights {
         else if (isNews && other.open.delete(key)) this.#wanted.add(key);
       // A call that began before the failed batch may have missed its recheck.
       if (serial > (this.#failed.get(key)?.serial ?? 0)) this.#failed.delete(key);
+      if (serial > (this.#strict.get(key) ?? Infinity)) for (const keys of [this.#strict, this.#suspended]) keys.delete(key);
       const waits = defers(level) || (this.#repeated.has(key) && this.isRechecking);
       if (!waits || this.#decided.has(key)) this.#decided.set(key, level);
     }
@@ -253,17 +274,21 @@ export class Rights {
     else if (this.#mayRetry === "no") this.#mayRetry = "singly";
   }
 
-  #fail(call: Call): void {
+  /** Returns the groups that have lost their level. */
+  #fail(call: Call): string[] {
     const { purpose, kind, serial, size, open } = call;
     // Groups that have waited for this batch join the queue too, because the next one may hang as well.
     const keys = purpose === "batch" ? [...open, ...(this.#byKind(this.#wanted).get(kind) ?? [])] : [];
     // A group keeps its place and size, so that frequent rechecks do not restart the search.
     for (const key of keys) this.#failed.set(key, { serial, size: this.#failed.get(key)?.size ?? half(keys.length) });
+    const lost = [...open, ...keys].filter((key) => this.#strict.has(key) && (this.#decided.get(key) ?? "none") !== "none");
+    for (const key of lost) this.#suspended.add(key);
     const [key = ""] = open;
     const failure = this.#failed.get(key);
-    if (size > 1 || failure === undefined) return;
+    if (size > 1 || failure === undefined) return lost;
     if (key === this.#suspectOf(call)) failure.size = 0;
     this.#failed.delete(key);
     this.#failed.set(key, failure);
+    return lost;
   }
 }
