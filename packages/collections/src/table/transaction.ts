@@ -208,7 +208,9 @@ class Transaction {
 
   commit(): void {
     if (this.#failure !== undefined) throw this.#failure.error;
-    for (const { write } of this.#open.values()) write.check();
+    const isJudged = this.#isBundled && this.#node !== undefined && internalsOf(this.#node).isJudged;
+    const writes = Array.from(this.#open.values(), ({ write }) => write);
+    OpenWrite.check(writes, isJudged);
     if (this.#node !== undefined && this.#open.size + this.#reliesOn.size > 1)
       checkTogether(this.#node, [...this.#open.keys(), ...Array.from(this.#reliesOn.keys(), ({ key }) => key)]);
     for (const [{ key: name, table }, { keys, replaced }] of this.#groups) {
@@ -218,8 +220,6 @@ class Transaction {
       for (const [key, before] of new Map(keys.map((each, at) => [each, replaced[at]] as const).toReversed()))
         write.checkRow(key, before, table.rows.get(key));
     }
-    const isJudged = this.#isBundled && this.#node !== undefined && internalsOf(this.#node).isJudged;
-    const writes = Array.from(this.#open.values(), ({ write }) => write);
     const written = writes.map((write) => write.commit(undefined, isJudged));
     if (isJudged) this.#bundle(writes);
     // A client writes again what is unconfirmed. So the refusal of an earlier write says nothing about the events of this one.
@@ -337,8 +337,8 @@ export function writeRows(
  * Writes atomically to several rows and tables of one node. `fn` reads its own writes, and an exception rolls them all
  * back. Subscribers are notified once. An asynchronous `fn` causes a `TypeError`.
  *
- * The transaction is one journal commit if the tables share a backend. A client's server accepts all of it or none, if it
- * fits into one message. Other nodes receive the rows of each group as one event, so they may show one group's change
+ * The transaction is one journal commit if the tables share a backend. A client's server accepts all of it or none. On a
+ * client, one that is too large for a message throws `LIMIT_EXCEEDED` and changes nothing. Other nodes receive the rows of each group as one event, so they may show one group's change
  * before another's.
  *
  * Awaiting the result waits for the acknowledgement of all writes, and yields what `fn` returned, or the result of a

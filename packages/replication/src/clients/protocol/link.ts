@@ -490,7 +490,7 @@ export class ServerLink implements CoreRole {
       if (group === undefined) return false;
       if (message.kind === "refusal") this.writes.onRefusal(server, group, message);
       else if (message.kind === "point") this.writes.onPoint(server, group, message);
-      else this.writes.uploads.acknowledged(group);
+      else this.writes.uploads.resume(group);
     }
     return false;
   }

@@ -99,9 +99,14 @@ export class ProvisionalEngine extends GroupEngine {
     return this.#provisional.sentBytesMax() - messageHeadBytes(this) - bytesInRun(0, dependencies);
   }
 
-  /** Why the open event could never be sent; undefined if it can. */
-  oversize(): ReplicationError | undefined {
-    const bytes = this.openBytes;
+  /** What the open event would take of a message. */
+  get openMessageBytes(): number {
+    return messageHeadBytes(this) + bytesInRun(this.openBytes, this.past.frontier.length);
+  }
+
+  /** Why the open event could never be sent, together with `otherBytes` of its transaction; undefined if it can. */
+  oversize(otherBytes: number = 0): ReplicationError | undefined {
+    const bytes = this.openBytes + otherBytes;
     const max = this.deltaBytesMax();
     if (bytes <= max) return undefined;
     const message = `a write of ${bytes} bytes to group ${formatGroupId(this.id)} is over the ${max} that the server accepts at once; divide it, or raise limits.clientMessageBytesMax on the server and the client`;

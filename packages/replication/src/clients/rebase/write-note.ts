@@ -55,8 +55,6 @@ interface OfPart {
   readonly isNeedless?: boolean;
   /** This part and a move out of its group were unconfirmed when this client deleted the group. The deletion takes its place. */
   readonly isTied?: boolean;
-  /** This part was sent without the others. */
-  readonly wentAlone?: boolean;
   /** A server has confirmed writes of this part's group and lost them. */
   readonly wasLost?: boolean;
 }

@@ -86,14 +86,13 @@ export class WriteNotes {
           this.add(group, number, { omit: "aside" });
   }
 
-  /** Whether the transaction of `undo` undoes all of the transaction of `step` and nothing else, and no part has gone ahead. */
+  /** Whether the transaction of `undo` undoes all of the transaction of `step` and nothing else. */
   mirrors(undo: WriteNote, step: WriteNote): boolean {
     const undone = this.partsOf(undo).flatMap((part) =>
       (this.ofPart(part)?.undoes ?? []).map((event) => part[0] + writeNumber(event)),
     );
     const parts = this.partsOf(step);
-    const isUndone = (part: Part): boolean => undone.includes(part[0] + part[2]) && !this.ofPart(part)?.wentAlone;
-    return undone.length === parts.length && parts.every(isUndone);
+    return undone.length === parts.length && parts.every((part) => undone.includes(part[0] + part[2]));
   }
 
   add(group: Named, write: Dot | number, added: WriteNote): void {

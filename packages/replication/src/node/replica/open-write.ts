@@ -100,10 +100,15 @@ export class OpenWrite<Mutator> {
     this.#host.precheck?.row(this.#engine, key, before, after);
   }
 
-  /** Throws `LIMIT_EXCEEDED` if `commit` would. */
-  check(): void {
-    const oversize = asProvisional(this.#engine)?.oversize();
-    if (oversize !== undefined) throw oversize;
+  /** Throws `LIMIT_EXCEEDED` if a client could never send one of these writes, or all in one message if they are `bundled`. */
+  static check(writes: readonly OpenWrite<unknown>[], isBundled: boolean): void {
+    let bytes = 0;
+    for (const write of writes) {
+      const engine = asProvisional(write.#engine);
+      const oversize = engine?.oversize(bytes);
+      if (oversize !== undefined) throw oversize;
+      if (isBundled) bytes += engine?.openMessageBytes ?? 0;
+    }
   }
 
   /** Keeps what was written, as one event. Takes it back and throws `LIMIT_EXCEEDED` if a client could never send it. */
