@@ -1,4 +1,5 @@
 // Rebases the events of the built-in types, operation by operation.
+import type { Actor } from "../actor.ts";
 import { Reader } from "../codec.ts";
 import { Cursor, writeKey } from "../kernel/cursor.ts";
 import { DeltaReader, Operations, PLAIN, type Path } from "../kernel/delta-reader.ts";
@@ -14,6 +15,7 @@ import {
   shapeOf,
 } from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
+import type { Cancels } from "../kernel/removal.ts";
 import { kernelRules } from "../kernel/rules.ts";
 import type { KernelState } from "../kernel/state.ts";
 import { type MapStore, type Store, inChain, isChainAlive } from "../kernel/store.ts";
@@ -34,6 +36,7 @@ import type {
   RebaseContext,
   Rebaser,
   RecoveredEvent,
+  Removal,
   OmissionFacts,
   Omissions,
   Trace,
@@ -114,6 +117,21 @@ class KernelRebaser implements Rebaser<KernelState> {
       // A write to a register replaces its actor's former one without naming it.
       if (shapeOf(kind < 0 ? this.#root.kind : kind) === SHAPE_REGISTER) named.set(at.actor, at.seq - 1);
       return Array.from(named, ([actor, seq]): [Dot, string[]] => [{ actor, seq }, place]);
+    });
+  }
+
+  removalsOf(delta: Uint8Array, at: Stamp): Removal[] {
+    const { operations, actors } = this.#read(delta, at);
+    const rowsOf = (cancels: readonly Cancels[]): Dot[] =>
+      cancels.flatMap(({ rows, children }) => [
+        ...rows.map(({ actor, last }) => ({ actor: actors[actor] as Actor, seq: last })),
+        ...[...children.values()].flatMap(rowsOf),
+      ]);
+    return operations.keys.flatMap((key, index) => {
+      if ((operations.kinds[index] as number) >= 0) return [];
+      const [details, path] = [operations.details[index] ?? PLAIN, operations.paths[index] as Path];
+      if (details.code !== OP_DELETE && details.code !== OP_CLEAR) return [];
+      return { path: placeOf({ path, key, details }), counted: details.cancels.flatMap(([, each]) => rowsOf(each)) };
     });
   }
 

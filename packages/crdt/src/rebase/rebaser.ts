@@ -69,6 +69,14 @@ export interface ActorFacts {
   readonly seqUnder: (actor: Actor, event: Dot) => number;
 }
 
+/** One removal in an event. `Rebaser.targetsOf` has the writes that it names, apart from those to counters. */
+export interface Removal {
+  /** The keys that lead to what it removes. */
+  readonly path: readonly string[];
+  /** For each counter below it and each actor, the last increment that it has seen. */
+  readonly counted: readonly Dot[];
+}
+
 export interface RecoveredEvent<State> extends Stamp {
   /** See `Rebaser.rewrite`. */
   rewrite(state: State, transaction: Transaction, context: RebaseContext<State>): boolean;
@@ -167,6 +175,7 @@ export interface Rebaser<State> {
   placesOf?(delta: Uint8Array, at: Stamp): Place[];
   /** For each place that an event replaces or removes, and each actor, the last write there that it may have found. */
   targetsOf?(delta: Uint8Array, at: Stamp): [event: Dot, path: readonly string[]][];
+  removalsOf?(delta: Uint8Array, at: Stamp): Removal[];
   /** Whether an event removes a key at any depth. */
   removes?(delta: Uint8Array, at: Stamp): boolean;
   /**

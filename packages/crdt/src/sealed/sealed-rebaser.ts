@@ -52,6 +52,10 @@ export function sealedRebaser(
       const open = openBox(bytes, at);
       return (open && inner.targetsOf?.(open.delta, at)) ?? [];
     },
+    removalsOf(bytes, at) {
+      const open = openBox(bytes, at);
+      return (open && inner.removalsOf?.(open.delta, at)) ?? [];
+    },
     keysInBox: (at) => inner.keysOf?.(openBox(fromBase64(at.delta), at)?.delta ?? new Uint8Array(), at),
     traceOf: (state) => ({
       write(transaction) {

@@ -47,6 +47,7 @@ export const ROOT_GONE = "its root was not created again";
 export const GIVEN_UP = "its group was deleted or replaced, or the user may not write to it";
 export const CLASH =
   "the document already existed, and these edits of its initial content cannot be merged without a loss";
+export const LATE_VALUE = "it deletes a value that has not reached this server, and that may still arrive";
 export const NOT_SERVED = "the server does not serve";
 export const UNDECIDED = "the server has not sent an access level";
 
@@ -59,6 +60,7 @@ const BEGINNINGS: readonly (readonly [RefusalCode, ...string[]])[] = [
   ["undecided", UNDECIDED],
   ["other", TOO_MANY_PARTS, SHORT_OF_MEMORY, TOO_MANY_GROUPS, TOO_MANY_ACTORS, WRONG_TYPE, CHECKED_TYPE, CHECK_THREW],
   ["other", MISSING_ROOT, DUPLICATE, CLOCK_AHEAD, OTHER_TYPE, OTHER_USER, DEPENDS, MOVE_FAILED, GIVEN_UP, CLASH],
+  ["other", LATE_VALUE],
 ];
 
 /** Undefined for any other text. A check words its own reason, so every other reason for a set-aside write must be listed here. */

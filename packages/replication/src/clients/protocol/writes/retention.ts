@@ -46,6 +46,8 @@ export class Retention {
   readonly #held = new Map<string, () => void>();
   /** What that server holds of the groups that were due. */
   readonly #served = new Map<string, VersionVector>();
+  /** The retained events that a server has lacked. */
+  readonly lost: WeakMap<Group, VersionVector> = new WeakMap();
 
   constructor(
     core: ClientCore,
@@ -123,6 +125,9 @@ export class Retention {
     const missing = named.flatMap(({ runs = [], user }) =>
       runs.filter(({ actor, lastSeq }) => !theirs.covers(actor, lastSeq)).map((run) => ({ run, user })),
     );
+    const lacking = this.lost.get(group) ?? new VersionVector();
+    for (const { run } of missing) lacking.set(run.actor, Math.max(run.lastSeq, lacking.get(run.actor)));
+    this.lost.set(group, lacking);
     // A label also covers the earlier events of its actor, so the newest run is labelled first.
     for (const { run, user } of missing.toReversed()) {
       if (this.#userOf(group, run) === user) continue;
