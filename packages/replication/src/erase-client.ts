@@ -9,7 +9,6 @@ import { isErasable } from "./node/node-storage.ts";
 import { saveState } from "./node/save-state.ts";
 import { startOptions } from "./node/start-node.ts";
 import { type OptionNames, type SignalOptions, checkNames, invalid } from "./basics/option-checks.ts";
-import type { SupersededGroup } from "./node/replica/superseded.ts";
 
 /** Options of `eraseClient`. */
 export interface EraseOptions extends SignalOptions {
@@ -46,7 +45,7 @@ export async function eraseClient(node: BaseNode, options: EraseOptions = {}): P
     if (!force) {
       // A tab knows the writes of other tabs only after a round trip to the holder.
       await node.sync({ signal });
-      await abortable(checkSaved(node), signal);
+      checkSaved(node);
       proved = await role.proveWrites(signal);
     }
     await abortable(force ? node.close().catch(() => {}) : node.close(), signal);
@@ -65,7 +64,10 @@ export async function eraseClient(node: BaseNode, options: EraseOptions = {}): P
 async function erase(storage: Erasable, offline: BaseNode | undefined, proved: ReadonlySet<string>): Promise<void> {
   try {
     if (offline === undefined) await storage.open();
-    else await Promise.all([checkSaved(offline), checkProved(offline, proved)]);
+    else {
+      checkSaved(offline);
+      await checkProved(offline, proved);
+    }
     storage.eraseOnClose();
   } finally {
     await (offline ?? storage).close();
@@ -78,12 +80,9 @@ async function checkProved(node: BaseNode, proved: ReadonlySet<string>): Promise
     if (!proved.has(ownWritesOf(driver, group))) throw notStable(group);
 }
 
-async function checkSaved(node: BaseNode): Promise<void> {
+function checkSaved(node: BaseNode): void {
   const { hasUnsent, setAside } = saveState(node).getSnapshot();
   if (!hasUnsent && setAside === 0) return;
-  const isNeedless = ({ awaitsKey, writes }: SupersededGroup): unknown =>
-    awaitsKey ?? writes?.every(({ isCorrected }) => isCorrected);
-  if (!hasUnsent && (await node.superseded()).every(isNeedless)) return;
   const reason = hasUnsent
     ? 'the server has not confirmed every write: wait for the status "saved on the server"'
     : "some writes were set aside: recover or remove the states in node.superseded()";

@@ -159,6 +159,17 @@ class Internals {
     this.#open.driver.core.register(type);
   }
 
+  /** The save state of a group is `not saved` until the returned function is called. It never throws. */
+  holdEdits(id: GroupId): () => void {
+    const { driver } = this.#role;
+    const entry = { key: encodeGroupId(id) };
+    driver.heldEdits.add(entry);
+    driver.tellTick();
+    return () => {
+      if (driver.heldEdits.delete(entry)) driver.tellTick();
+    };
+  }
+
   /** Raises a notice, unless the node is closed. */
   notice(code: string, message: string, group?: GroupId): void {
     if (!this.#role.isStopped) this.#role.driver.notice(code, message, group === undefined ? {} : { group });

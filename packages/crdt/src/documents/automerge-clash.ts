@@ -1,8 +1,8 @@
 // Finds out whether a merge of two Automerge documents would remove content that its remover has not seen.
 import * as A from "@automerge/automerge";
 
-/** Whether one document has new edits in an object that the merge removes. Those of `ours` may become a conflicting value. */
-export function clashes<T>(theirs: A.Doc<T>, ours: A.Doc<T>): boolean {
+/** For each document, whether it has new edits in an object that the merge removes. Those of `ours` may become a conflicting value. */
+export function losers<T>(theirs: A.Doc<T>, ours: A.Doc<T>): [boolean, boolean] {
   const merged = A.merge(A.clone(theirs), ours);
   const loses = (doc: A.Doc<T>, other: A.Doc<T>, kept: Set<string>): boolean => {
     const shown = objectsOf(doc, false);
@@ -10,7 +10,7 @@ export function clashes<T>(theirs: A.Doc<T>, ours: A.Doc<T>): boolean {
       A.decodeChange(change).ops.some(({ action, obj }) => action !== "del" && shown.has(obj) && !kept.has(obj)),
     );
   };
-  return loses(theirs, ours, objectsOf(merged, false)) || loses(ours, theirs, objectsOf(merged, true));
+  return [loses(theirs, ours, objectsOf(merged, false)), loses(ours, theirs, objectsOf(merged, true))];
 }
 
 /** The ids of the maps, lists and texts that the root leads to. */

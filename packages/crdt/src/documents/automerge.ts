@@ -18,7 +18,7 @@ import { CrdtError } from "../error.ts";
 import { registerRebaser } from "../rebase/documents.ts";
 import type { Rebaser } from "../rebase/rebaser.ts";
 import type { CrdtType, Stamp, Transaction } from "../type.ts";
-import { clashes } from "./automerge-clash.ts";
+import { losers } from "./automerge-clash.ts";
 import { limitAutomergeChanges, limitAutomergeDraft } from "./automerge-nesting.ts";
 import { isInOrder } from "./automerge-order.ts";
 import { changesFor, readHashes, summaryOf, writeHashes } from "./automerge-summary.ts";
@@ -332,7 +332,7 @@ const rebaser: Rebaser<AutomergeState<unknown>> = {
     transaction.delta.raw(delta);
     return true;
   },
-  clashes: (state, former) => clashes(state.doc, former.doc),
+  losers: (state, former) => losers(state.doc, former.doc),
   difference({ doc }, former) {
     if (A.hasHeads(doc, A.getHeads(former.doc))) return undefined;
     const writer = new Writer();

@@ -1,14 +1,14 @@
 // Rebases and divides the updates of Yjs. They keep their own ids, so a replica applies each once however often it arrives.
 import * as Y from "yjs";
-import { Writer } from "../codec.ts";
+import { Reader, Writer } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import type { Rebaser } from "../rebase/rebaser.ts";
-import { clashes } from "./yjs-clash.ts";
+import { losers, mayClash } from "./yjs-clash.ts";
 import { divideUpdate } from "./yjs-divide.ts";
 import { yjsItems } from "./yjs-items.ts";
 import { yjsPatcher } from "./yjs-patcher.ts";
 import { type YjsState, applyUpdates } from "./yjs-state.ts";
-import { encodeYjsState, readUpdates } from "./yjs-update.ts";
+import { DIFFERENCE, encodeYjsState, readUpdates } from "./yjs-update.ts";
 
 /** The most bytes of the length before an update in a delta. */
 const LENGTH_BYTES = 5;
@@ -35,7 +35,14 @@ export const yjsRebaser: Rebaser<YjsState> = {
       structs.length === 0 && [...ds.clients].every(([client, ranges]) => covers(deleted.get(client) ?? [], ranges));
     return isKnown ? undefined : deltaOf(update);
   },
-  clashes: (state, former) => clashes(state.replicated, former.replicated),
+  losers: (state, former) => losers(state.replicated, former.replicated),
+  mayClash({ replicated: doc }, incoming) {
+    if ("delta" in incoming) return readUpdates(incoming.delta).some((update) => mayClash(doc, update));
+    const reader = new Reader(incoming.body);
+    // A difference begins with its sender's state vector.
+    if (reader.byte() === DIFFERENCE) reader.bytes();
+    return mayClash(doc, reader.raw(reader.left));
+  },
   divide: (_state, delta, bytesMax, lost) =>
     readUpdates(delta).flatMap((update) => divideUpdate(update, bytesMax - LENGTH_BYTES, lost).map(deltaOf)),
   adds: (delta, _at, values) =>

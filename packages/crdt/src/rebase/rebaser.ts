@@ -218,8 +218,10 @@ export interface Rebaser<State> {
    * A part that cannot be divided stays larger. With `lost`, its value is deleted instead, and listed unless it was deleted before.
    */
   divide?(state: State, delta: Uint8Array, bytesMax: number, lost?: ValueId[]): Uint8Array[];
-  /** Whether a merge would drop what one document has written into a part that the other has deleted. `state` is the server's. */
-  clashes?(state: State, former: State): boolean;
+  /** For each document, whether a merge would drop what it has written into a part that the other has deleted. `state` is the server's. */
+  losers?(state: State, former: State): [boolean, boolean];
+  /** False if taking an event, or the body of a state, certainly drops no such content. */
+  mayClash?(state: State, incoming: WrittenEvent | { readonly body: Uint8Array }): boolean;
   /** Whether an event adds one of the values. */
   adds?(delta: Uint8Array, at: Stamp, values: readonly ValueId[]): boolean;
 

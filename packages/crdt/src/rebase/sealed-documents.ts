@@ -42,7 +42,13 @@ export function sealedMembers<Sealed>(this: Rebaser<unknown>, boxing: Boxing<Sea
       within.delta.raw(placeholders.get(part) as Uint8Array);
       writer.emit(transaction);
     },
-    clashes: (state, former) => this.clashes?.(openedOf(state).state, openedOf(former).state) === true,
+    losers: (state, former) => this.losers?.(openedOf(state).state, openedOf(former).state) ?? [false, false],
+    mayClash: (state, incoming) => {
+      // Only the whole state tells what is in the boxes of a body.
+      if (!("delta" in incoming)) return this.mayClash !== undefined;
+      const delta = boxing.open(incoming.delta, incoming)?.delta;
+      return !!delta?.length && this.mayClash?.(openedOf(state).state, { ...incoming, delta }) === true;
+    },
     hold: (live, state) => this.hold?.(openedOf(live).state, openedOf(state).state) === true,
     isHolding: (state) => this.isHolding?.(openedOf(state).state) === true,
     keepDocument(state, former, touched) {

@@ -1,11 +1,12 @@
 // How far the writes of a node have come, for a page to show.
+import { rebaserOf } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
-import type { Groups } from "../core/directory/group-directory.ts";
 import { selectionOf } from "../core/directory/selections.ts";
 import { checkFunction } from "../error.ts";
 import { type Layered, isLayered } from "./replica/layer.ts";
 import { Replica } from "./replica/replica.ts";
 import { type BaseNode, openRole } from "./base-node.ts";
+import type { Driver } from "./driver.ts";
 import type { Role, SaveFacts } from "./role.ts";
 import { countSetAside } from "./set-aside-count.ts";
 import { saveFacts } from "./unsent-groups.ts";
@@ -13,11 +14,12 @@ import { type RefusalCode, codeOfReason } from "../clients/common/refusal-reason
 
 export interface SaveState {
   /**
-   * The first status that applies. `not saved`: the storage refuses writes, or is in memory while the node is offline.
-   * `saving`: a write is only in memory. `offline`: all writes are stored, and no server is connected. `saved here`:
-   * the server has not confirmed all writes. `saved on the server`: it has.
+   * The first status that applies. `not saved`: the storage refuses writes, or is in memory while the node is offline, or an
+   * editor holds edits that it may not write. `saving`: a write is only in memory. `offline`: all writes are stored, and no
+   * server is connected. `saved here`: the server has not confirmed all writes. `set aside`: it has confirmed all but those
+   * that `setAside` counts. `saved on the server`: it has all.
    */
-  readonly status: "not saved" | "saving" | "offline" | "saved here" | "saved on the server";
+  readonly status: "not saved" | "saving" | "offline" | "saved here" | "set aside" | "saved on the server";
   /**
    * Whether a peer that replicates whole domains is connected; for a client, a server that has accepted its credential.
    */
@@ -26,7 +28,7 @@ export interface SaveState {
   readonly hasUnsent: boolean;
   /**
    * The number of states in `node.superseded()` with writes that will not be sent. All states of an attachment count as one.
-   * They affect neither `status` nor `hasUnsent`. `node.removeSuperseded` dismisses one.
+   * A state counts until `node.removeSuperseded` dismisses it, or all its writes are corrected. It does not affect `hasUnsent`.
    */
   readonly setAside: number;
   /** The reason, while the server cannot take an unsent write, as for a document above a budget. Otherwise absent. */
@@ -67,7 +69,7 @@ export function saveState(of: BaseNode | Replica<unknown, unknown> | Layered, be
   const covers = (key: string): boolean => isOwn(key) && key.startsWith(within);
   let state: SaveState | undefined;
   const getSnapshot = (): SaveState => {
-    const next = stateOf(saveFacts(role), covers, role.driver.core.groups);
+    const next = stateOf(saveFacts(role), covers, role.driver);
     return state !== undefined && JSON.stringify(state) === JSON.stringify(next) ? state : (state = next);
   };
   const subscribe = (fn: () => void): (() => void) => {
@@ -96,17 +98,26 @@ function scopeOf(of: BaseNode | Replica<unknown, unknown> | Layered): [Role, (ke
 function stateOf(
   { isOnline, hasFailed, unsent, unstored, setAside = [], obstacles }: SaveFacts,
   covers: (key: string) => boolean,
-  groups: Groups,
+  driver: Driver,
 ): SaveState {
   const obstacle = obstacles?.find(([key]) => covers(key))?.[1];
   const rest = {
     isOnline,
     hasUnsent: unsent.some(covers),
-    setAside: countSetAside(setAside, covers, groups),
+    setAside: countSetAside(setAside, covers, driver.core.groups),
     ...(obstacle && { obstacle, obstacleCode: codeOfReason(obstacle) ?? "other" }),
   };
-  if (hasFailed) return { status: "not saved", ...rest };
+  if (hasFailed || holdsEdits(driver, covers)) return { status: "not saved", ...rest };
   if (unstored.some(covers)) return { status: "saving", ...rest };
   if (!isOnline) return { status: "offline", ...rest };
-  return { status: rest.hasUnsent ? "saved here" : "saved on the server", ...rest };
+  if (rest.hasUnsent) return { status: "saved here", ...rest };
+  return { status: rest.setAside > 0 ? "set aside" : "saved on the server", ...rest };
+}
+
+/** Held edits exist only in this page, so they are no part of the facts that tabs share. */
+function holdsEdits({ core, heldEdits }: Driver, covers: (key: string) => boolean): boolean {
+  for (const { key } of heldEdits) if (covers(key)) return true;
+  for (const { key, engine } of core.active)
+    if (engine?.isDocument && covers(key) && rebaserOf(engine.type)?.isHolding?.(engine.state)) return true;
+  return false;
 }

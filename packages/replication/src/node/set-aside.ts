@@ -1,5 +1,7 @@
 // Keeps the list of a node's superseded states in memory, for the save state.
-import { type BaseGroupStorage, type SupersededState, encodeGroupId } from "@coppice/storage";
+import { type BaseGroupStorage, type GroupNote, type SupersededState, encodeGroupId } from "@coppice/storage";
+import { decodeJson } from "../basics/bytes.ts";
+import { type StoredWrite, roundPrefix } from "../clients/rebase/set-aside-writes.ts";
 import type { Groups } from "../core/directory/group-directory.ts";
 import { awaitsKey, isCopy } from "./replica/copy-serials.ts";
 
@@ -9,6 +11,8 @@ export class SetAside {
   readonly #storage: BaseGroupStorage;
   /** By name. */
   readonly #states = new Map<string, StateName & { readonly key: string }>();
+  /** By the key and the `roundPrefix` of a state: for each of its rounds, whether all writes in it are corrected. */
+  readonly #rounds = new Map<string, Map<string, boolean>>();
   #loading: Promise<void> | undefined;
 
   constructor(storage: BaseGroupStorage) {
@@ -20,10 +24,25 @@ export class SetAside {
     return Array.from(this.#states.values(), ({ key }) => key);
   }
 
-  /** The same without the states that only await a key. */
+  /** The same without the states that only await a key, and those whose writes are all corrected. */
   conflicts(groups: Groups): string[] {
     const states = [...this.#states.values()];
-    return states.flatMap((state) => (awaitsKey(groups, state, () => states) ? [] : state.key));
+    const isCorrected = (state: (typeof states)[number]): boolean =>
+      [...(this.#rounds.get(state.key + roundPrefix(state))?.values() ?? [false])].every(Boolean);
+    return states.flatMap((state) => (isCorrected(state) || awaitsKey(groups, state, () => states) ? [] : state.key));
+  }
+
+  /** Follows the notes that list the writes of a state; see `set-aside-writes.ts`. */
+  noted({ id, name, bytes }: GroupNote): void {
+    const [prefix] = /^a\d+\.\d+\./.exec(name) ?? [];
+    if (prefix === undefined) return;
+    const state = encodeGroupId(id) + prefix;
+    const rounds = this.#rounds.get(state) ?? new Map<string, boolean>();
+    const writes = bytes && (decodeJson(bytes) as StoredWrite[]);
+    if (writes === undefined) rounds.delete(name);
+    else rounds.set(name, writes.length > 0 && writes.every((write) => write.isCorrected));
+    if (rounds.size === 0) this.#rounds.delete(state);
+    else this.#rounds.set(state, rounds);
   }
 
   /** The keys of the groups with a readable copy of an epoch that has ended. */
@@ -38,6 +57,8 @@ export class SetAside {
 
   async #read(): Promise<void> {
     for await (const page of this.#storage.listSuperseded()) for (const state of page) this.add(state);
+    if (this.#states.size === 0) return;
+    for await (const page of this.#storage.listNotes?.({ prefix: "a" }) ?? []) for (const note of page) this.noted(note);
   }
 
   /** Adds a state that is about to be stored. A client can be in one epoch twice, and the second state must not replace the first. */

@@ -123,6 +123,8 @@ export class DocumentLink {
   #showsStored = false;
   /** The copy that the document's content is from. */
   #source: { readonly live: Y.Doc; readonly epoch: number } | undefined;
+  /** Set while the document has edits that the mode keeps from the replica. */
+  #stopHolding: (() => void) | undefined;
   #gotSource = (): void => {};
   readonly #whenSourced = new Promise<void>((resolve) => (this.#gotSource = resolve));
 
@@ -154,6 +156,7 @@ export class DocumentLink {
     this.isSynced = false;
     this.replica = undefined;
     this.#comparison?.abort();
+    this.#stopHolding?.();
     for (const stop of this.#stops.splice(0)) stop();
     if (this.#mirror !== undefined) past.held = Y.decodeStateVector(Y.encodeStateVector(this.#mirror.live));
     this.#mirror?.stop();
@@ -517,13 +520,14 @@ export class DocumentLink {
       this.#isAhead = true;
     }
     // Edits from before the mode was known.
-    if (this.#isAhead && this.mode === "outdated" && past.warnedIn !== this.mode) {
+    if (this.#isAhead && this.mode === "outdated" && this.#stopHolding === undefined) {
       this.#isAhead = wouldChange(difference(doc, live), live);
       if (this.#isAhead) this.#warn();
     }
     if (!this.#isAhead || !this.#forwards) return;
     this.#isAhead = false;
-    past.warnedIn = undefined;
+    this.#stopHolding?.();
+    past.warnedIn = this.#stopHolding = undefined;
     const update = difference(doc, live);
     if (wouldChange(update, live)) this.#push(mirror, update);
   }
@@ -587,6 +591,7 @@ export class DocumentLink {
 
   #warn(): void {
     const { node, version, past } = this.#environment;
+    this.#stopHolding ??= internalsOf(node).holdEdits(this.id);
     if (past.warnedIn === this.mode) return;
     past.warnedIn = this.mode;
     const { id } = this;

@@ -5,7 +5,8 @@
  * Why a write waits or was set aside, for a page that has its own wording. `budget`: the account has no room. `too-large`: the write
  * or its group is above a limit. `forbidden`: the user lacks the access level. `check`: a check has refused it, or it is malformed.
  * `deleted`: its group was deleted or restored. `not-served`: the server does not serve its group or type. `undecided`: the server has
- * sent no access level for ten seconds. Treat a code that you do not know as `other`.
+ * sent no access level for ten seconds. `clash`: a merge of a document drops text, which the copy has.
+ * Treat a code that you do not know as `other`.
  */
 export type RefusalCode =
   | "budget"
@@ -15,6 +16,7 @@ export type RefusalCode =
   | "deleted"
   | "not-served"
   | "undecided"
+  | "clash"
   | "other";
 
 // Given by a server.
@@ -48,6 +50,8 @@ export const GIVEN_UP = "its group was deleted or replaced, or the user may not 
 export const CLASH =
   "the document already existed, and these edits of its initial content cannot be merged without a loss";
 export const LATE_VALUE = "it deletes a value that has not reached this server, and that may still arrive";
+export const SWALLOWED = "a concurrent change has removed a part in which this device had written";
+export const SWALLOWS = "this device has removed a part in which somebody else wrote meanwhile";
 export const NOT_SERVED = "the server does not serve";
 export const UNDECIDED = "the server has not sent an access level";
 
@@ -59,8 +63,8 @@ const BEGINNINGS: readonly (readonly [RefusalCode, ...string[]])[] = [
   ["not-served", NOT_SERVED, UNKNOWN_TYPE],
   ["undecided", UNDECIDED],
   ["other", TOO_MANY_PARTS, SHORT_OF_MEMORY, TOO_MANY_GROUPS, TOO_MANY_ACTORS, WRONG_TYPE, CHECKED_TYPE, CHECK_THREW],
-  ["other", MISSING_ROOT, DUPLICATE, CLOCK_AHEAD, OTHER_TYPE, OTHER_USER, DEPENDS, MOVE_FAILED, GIVEN_UP, CLASH],
-  ["other", LATE_VALUE],
+  ["other", MISSING_ROOT, DUPLICATE, CLOCK_AHEAD, OTHER_TYPE, OTHER_USER, DEPENDS, MOVE_FAILED, GIVEN_UP, LATE_VALUE],
+  ["clash", CLASH, SWALLOWED, SWALLOWS],
 ];
 
 /** Undefined for any other text. A check words its own reason, so every other reason for a set-aside write must be listed here. */

@@ -45,6 +45,8 @@ export interface Plan {
   isEpochRefused?: boolean;
   /** Only the events after the known base were requested. */
   usesBase?: boolean;
+  /** Nothing is merged before the whole state has arrived; see `clashes.ts`. */
+  mayClash?: boolean;
   /** How many states were too old for the rebase. */
   overtaken: number;
   /** See `RebaseRequest.condenseTo`. */
