@@ -474,6 +474,7 @@ export class SimProcess {
     const { roster, machine } = this.setup;
     const hasStopped = (): boolean => this.#hasStopped;
     return {
+      driver: { isClient: false },
       get isStopped() {
         return hasStopped();
       },

@@ -79,3 +79,11 @@ export function checkFunction(fn: unknown, method: string): void {
 export function describeRemoval(self: string, by: string): string {
   return `this node was removed from its cluster, as ${by} reports, so it takes no writes; it keeps its data, and rejoins after "coppice members add ${self}" on a member`;
 }
+
+/** For a client that cannot tell an empty group from one that it has not downloaded. */
+export function noCopy(what: string): ReplicationError {
+  return new ReplicationError(
+    "NOT_READY",
+    `this device has no copy of ${what}, and reaches no server. To start offline, catch this error, and do not take it for empty`,
+  );
+}

@@ -16,7 +16,6 @@ import { type SecretName, writeSecret } from "./basics/secrets.ts";
 import { isLayered } from "./node/replica/layer.ts";
 import { Replica } from "./node/replica/replica.ts";
 import { knowBelow, selectBelow } from "./roles/tabs/through-holder.ts";
-import type { TabDriver } from "./roles/tabs/tab-driver.ts";
 
 export { subdocumentId } from "./core/group/subdocument-ids.ts";
 export { bytesToHex, concatBytes, hexToBytes, sha256, utf8ToBytes } from "./basics/bytes.ts";
@@ -35,7 +34,7 @@ export { type Files, filesOf } from "./roles/tabs/tab-files.ts";
 export { type UploadState, UploadWatch, pollSaveState } from "./node/files/upload-watch.ts";
 export { type SpaceRecord, readSpaceRecords } from "./extensions/spaces/records.ts";
 export { checkNames } from "./basics/option-checks.ts";
-export { checkFunction } from "./error.ts";
+export { checkFunction, noCopy } from "./error.ts";
 export { resealGroups } from "./extensions/keys/reseal.ts";
 export { KeyStore } from "./extensions/keys/key-store.ts";
 export { TabKeys, type TabKeysEnvironment } from "./extensions/keys/tab-keys.ts";
@@ -65,6 +64,14 @@ export function isOwnServer(node: BaseNode): boolean {
 export function awaitsServer(replica: Replica<unknown, unknown>): boolean {
   const role = Replica.host(replica).environment as Role;
   return (role.driver.isClient || role.lacksData?.() === true) && !replica.status.isCompared;
+}
+
+/** Waits as `replica.synced` does, without its checks. Resolves to false where that rejects with `NOT_READY`. */
+export async function awaitPeers(replica: Replica<unknown, unknown>, signal: AbortSignal | undefined): Promise<boolean> {
+  const host = Replica.host(replica);
+  host.engine();
+  await host.synced(signal && { signal });
+  return !host.lacksCopy;
 }
 
 /** Call right after writing initial content to a document that may exist on the server; see `blind-documents.ts`. */

@@ -8,7 +8,7 @@ import {
   ReplicationError,
   type ReplicationErrorCode,
 } from "@coppice/replication";
-import { type ListDemand, internalsOf, stateOf } from "@coppice/replication/internal";
+import { type ListDemand, awaitPeers, internalsOf, stateOf } from "@coppice/replication/internal";
 import { type GroupId, domainOf, formatGroupId } from "@coppice/storage";
 import { abortable, checkAborted, nextTurn, onAbort } from "@coppice/storage/basics";
 import type { FindStored } from "./checked-row.ts";
@@ -395,10 +395,13 @@ export class TableStore implements Loading {
     return (Array.isArray(eq) ? eq[0] : eq) as Partition | undefined;
   }
 
-  /** Resolves once all groups were compared with a peer, or there is none. Rejects with `CLOSED`, and on abort. */
-  async synced(signal: AbortSignal | undefined, demand?: ListDemand): Promise<void> {
+  /**
+   * Resolves once all groups were compared with a peer, or there is none. The result is false if a client has no copy of the table, or
+   * of a partition that it has named. Rejects with `CLOSED`, and on abort.
+   */
+  async synced(signal: AbortSignal | undefined, demand?: ListDemand): Promise<boolean> {
     checkAborted(signal);
-    const options = signal === undefined ? {} : { signal };
+    const copies: boolean[] = [];
     if (this.isWhole && this.definition.isPartitionedByKey) {
       const [internals, below] = [internalsOf(this.node), [this.definition.name]];
       await internals.knowBelow(below, signal, demand);
@@ -409,15 +412,16 @@ export class TableStore implements Loading {
     // They are compared together, so that the first one has waited for nearly all.
     for (const [partition, { replica }] of this.#groups) {
       try {
-        await replica.synced(options);
+        copies.push(await awaitPeers(replica, signal));
       } catch (error) {
-        // The keys are checked for the table as a whole.
-        if (error instanceof CrdtError && error.code === "NO_KEY") continue;
         const isLost = hasCode(error, "FORBIDDEN") && replica.access === "none";
         const isGone = hasCode(error, "GROUP_DELETED") && this.definition.isPartitionedByKey;
         if (!this.isWhole || partition === undefined || !(isLost || isGone)) throw error;
       }
     }
+    if (!this.isWhole) return !copies.includes(false);
+    // An empty partition is not stored, so one that has rows stands for the table.
+    return copies.length > 0 ? copies.includes(true) : (this.node.login ?? "accepted") === "accepted";
   }
 
   #isMissing(id: GroupId): boolean {

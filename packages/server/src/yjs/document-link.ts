@@ -395,7 +395,7 @@ export class DocumentLink {
   async #catchUp(replica: YjsReplica, signal: AbortSignal): Promise<void> {
     const { node } = this.#environment;
     // The node has a notice for a group that no server replicates, and stores its edits.
-    await replica.synced({ signal }).catch(unless("NOT_REPLICATED", "FORBIDDEN"));
+    await replica.synced({ signal }).catch(unless("NOT_REPLICATED", "FORBIDDEN", "NOT_READY"));
     if (signal.aborted) return;
     this.#isCurrent = this.#hasWaited = true;
     // A partial member without peers knows nothing of a subdocument that it has never opened.

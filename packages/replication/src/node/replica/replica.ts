@@ -9,7 +9,7 @@ import { ChangeStream } from "./change-stream.ts";
 import type { Origin } from "../../core/group/changes.ts";
 import { BROADCAST_BYTES_MAX, type Level } from "../../core/wire/messages.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
-import { checkFunction } from "../../error.ts";
+import { checkFunction, noCopy } from "../../error.ts";
 import { type OptionNames, type SignalOptions, checkNames, checkSignal } from "../../basics/option-checks.ts";
 import type { GroupHost, ReadBarrierOptions } from "./group-host.ts";
 import type { GroupStatus } from "./group-status.ts";
@@ -266,13 +266,16 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
    * Resolves once this replica has everything that one peer had in a comparison, or if no peer is connected, or once
    * closing the replica has ended the group's replication. If a connection breaks during a download, it waits up to 15
    * seconds for the next one; `status.isCompared` shows whether the comparison took place. A client or a new member goes on waiting
-   * while it reaches only members that lack their data. On a client, it rejects with
-   * `NOT_REPLICATED` if no server replicates the group. Like `open`, it rejects with `NO_KEY` if the keys decrypt none of
-   * the content. A member rejects with `STORAGE_FAILED` if it cannot store events of the group, and so cannot compare it.
+   * while it reaches only members that lack their data.
+   *
+   * A client rejects with `NOT_READY` if it has no copy of the group and reaches no server, and with `NOT_REPLICATED` if no server
+   * replicates the group. Like `open`, it rejects with `NO_KEY` if the keys decrypt none of the content. A member rejects with
+   * `STORAGE_FAILED` if it cannot store events of the group, and so cannot compare it.
    */
   async synced(options?: SignalOptions): Promise<void> {
     this.#host.engine();
     await this.#host.synced(options);
+    if (this.#host.lacksCopy) throw noCopy(`group ${formatGroupId(this.id)}`);
     if (this.#allowsLocked) return;
     const stateOf = (host: GroupHost): unknown => host.engine().state;
     this.type.encryption?.checkReadable(`group ${formatGroupId(this.id)}`, [this.#host], stateOf, undefined);
