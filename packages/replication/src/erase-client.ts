@@ -51,7 +51,9 @@ export async function eraseClient(node: BaseNode, options: EraseOptions = {}): P
     await abortable(force ? node.close().catch(() => {}) : node.close(), signal);
     release = await tabs?.closeAll?.(storage, signal);
     // This tab or another may have written since the check. The storage decides, under its lock and without a link.
-    const offline = force ? undefined : await createClient({ storage, types, user: role.user, credential: [] }, { signal });
+    const offline = force
+      ? undefined
+      : await createClient({ storage, types, user: role.user, credential: [] }, { signal });
     await erase(storage, offline, new Set(proved));
   } catch (error) {
     if (options.signal !== undefined || error !== signal.reason) throw error;

@@ -67,7 +67,10 @@ export function awaitsServer(replica: Replica<unknown, unknown>): boolean {
 }
 
 /** Waits as `replica.synced` does, without its checks. Resolves to false where that rejects with `NOT_READY`. */
-export async function awaitPeers(replica: Replica<unknown, unknown>, signal: AbortSignal | undefined): Promise<boolean> {
+export async function awaitPeers(
+  replica: Replica<unknown, unknown>,
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
   const host = Replica.host(replica);
   host.engine();
   await host.synced(signal && { signal });

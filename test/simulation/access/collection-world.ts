@@ -139,6 +139,7 @@ export class CollectionWorld {
         actor: (fresh) => mark(fresh ? createActor(nodeBytes(name), random.bytes(8)) : drawn),
         selections: [KEY],
         client: {
+          opener: {},
           levels: new Map(),
           levelsChanged: () => {},
           loginChanged: () => {},

@@ -23,6 +23,7 @@ const CONTENT = struct({
   list: list<string>(),
   keys: lwwMap<string>(),
   padding: lwwRegister<string>(),
+  secrets: lwwMap<string>(),
 });
 export const TYPE: AnyCrdtType = CONTENT;
 export const TYPES: readonly AnyCrdtType[] = [TYPE, TABLE, DOCUMENT];
@@ -55,6 +56,11 @@ export interface Operation {
 
 export function markOf(id: string): string {
   return `<${id}>`;
+}
+
+/** What an assignment, or an edit of a document, writes beside its value. The next write that sees it deletes it. */
+export function secretOf(id: string): string {
+  return `{${id}}`;
 }
 
 /** The ids of the writes in the delta of an event. */
@@ -95,8 +101,8 @@ export function drawOperation(
 
 export function perform(type: AnyCrdtType, mutator: unknown, operation: Operation, random: Random): void {
   const { id, kind, target, amount, padding } = operation;
-  if (type === DOCUMENT) return pushMark(mutator, markOf(id), padding, random);
-  if (type === TABLE) return changeTable(mutator, markOf(id), operation);
+  if (type === DOCUMENT) return pushMark(mutator, markOf(id), secretOf(id), padding, random);
+  if (type === TABLE) return changeTable(mutator, markOf(id), secretOf(id), operation);
   const content = mutator as MutatorOf<typeof CONTENT>;
   content.marks.add(markOf(id));
   if (padding > 0) content.padding.set("-".repeat(padding));
@@ -105,15 +111,17 @@ export function perform(type: AnyCrdtType, mutator: unknown, operation: Operatio
   else if (kind === "insert") content.list.push(id);
   else if (kind === "set") content.keys.set(target, id);
   else if (kind === "delete") content.keys.delete(target);
+  if (kind === "set") content.secrets.set(target, secretOf(id));
+  else if (kind === "delete") content.secrets.delete(target);
 }
 
-/** A value of one of the types, without its padding. */
+/** A value of one of the types, without its padding and secrets. */
 export function contentIn(type: AnyCrdtType, value: unknown): Content {
   if (type === TABLE) return tableContent(value);
   const marks = type === DOCUMENT ? pushedMarks(value) : undefined;
   if (marks !== undefined)
     return { marks, list: marks.map((mark) => mark.slice(1, -1)), counters: {}, log: [], keys: {}, rows: {} };
-  const { padding: _, ...content } = value as ValueOf<typeof CONTENT>;
+  const { padding: _, secrets: __, ...content } = value as ValueOf<typeof CONTENT>;
   return { ...content, rows: {} };
 }
 

@@ -37,7 +37,7 @@ function findReordered(writes: readonly Write[], order: readonly string[], field
   return undefined;
 }
 
-function mayHaveSeen(later: Write, earlier: Write): boolean {
+export function mayHaveSeen(later: Write, earlier: Write): boolean {
   const isOfBatch = later.seen === earlier.seen && later.past.total() > earlier.past.total();
   return isOfBatch || later.seen.marks.includes(markOf(earlier.id));
 }
@@ -60,9 +60,12 @@ function findWrongWinner(
   if (winner === undefined) return live[0] && `${live[0].id} is removed by a write that did not see it`;
   const isRebased = winner.events.length > 1;
   const successor = writes.find((write) => write.seen.keys[write.target] === winner.id && !isEmpty(write));
-  // A deletion removes only the events that it saw. It may have seen one of two copies, or been rebased on a state without it.
-  const wasUnseen = ({ base }: Write): boolean =>
-    base !== undefined && winner.events.every(({ actor, seq }) => base.get(actor) < seq);
+  // A deletion removes only the events that it saw, which may be one of two copies. A write that is rebased on a state without the
+  // value does not replace it. A deletion is set aside then, unless a server had confirmed it before.
+  const wasUnseen = ({ base, kind, wasLost }: Write): boolean =>
+    (kind !== "delete" || wasLost === true) &&
+    base !== undefined &&
+    winner.events.every(({ actor, seq }) => base.get(actor) < seq);
   const isDeleted = writes.some(
     (write) => write.kind === "delete" && (write === successor || mayHaveSeen(write, winner)),
   );

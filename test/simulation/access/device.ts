@@ -1,7 +1,7 @@
 // An honest client of an access world: what its application does, under the oracles of selection, delivery and confirmation.
 import { isDeepStrictEqual } from "node:util";
 import { DEFAULT_LIMITS, type Level, allows } from "@coppice/replication";
-import { type Group, type Message, type OwnLevel, decodeMessage } from "@coppice/replication/testing";
+import { type Group, type Message, type OwnLevel, decodeMessage, mayOpen } from "@coppice/replication/testing";
 import { decodeGroupKey, encodeGroupId, encodeGroupPrefix } from "@coppice/storage";
 import { expanded } from "../features.ts";
 import { type Accounts, ruleOf } from "./accounts.ts";
@@ -26,10 +26,12 @@ const PIN = encodeGroupPrefix(["docs"]);
 
 export class Device {
   readonly host: Host;
-  readonly fates: Fates;
   readonly login: Login;
-  readonly #saveState: SaveState;
-  readonly #outbox: OutboxFile;
+  fates: Fates;
+  #saveState: SaveState;
+  #outbox: OutboxFile;
+  /** Takes up the storage of the other user, once that has one. */
+  #switchBack: (() => void) | undefined;
   readonly #stage: Stage;
   readonly #accounts: Accounts;
   readonly #ledger: Ledger;
@@ -67,7 +69,7 @@ export class Device {
     this.#accounts = accounts;
     this.#ledger = ledger;
     this.login = new Login(stage, name, accounts);
-    this.#outbox = new OutboxFile(stage, (key, remaining) => this.fates.released(key, remaining));
+    this.#outbox = this.#newOutbox();
     this.host = new Host(stage, name, {
       options: () => ({
         // Only the server knows its limit.
@@ -77,7 +79,7 @@ export class Device {
           levels: this.#levels,
           levelsChanged: () => {},
           loginChanged: () => {},
-          claim: () => `claim of ${this.login.user}`,
+          opener: { user: this.login.user },
           credentials: (give) => this.login.fetch(this.host.whileAlive(give)),
           readRetained: (id, done) => this.host.readRetained(id, done),
           ...this.#outbox.open(),
@@ -100,11 +102,15 @@ export class Device {
         },
       },
     });
-    this.fates = new Fates(stage, accounts, ledger, this.host, this.login);
+    this.fates = new Fates(stage, accounts, ledger, this.host);
     this.#saveState = new SaveState(stage, ledger, this.host);
     this.#watchRecovered();
-    this.host.core.serverLink?.claim();
+    this.host.core.serverLink?.enter();
     if (stage.fault("wrong clock", 0.4)) this.setClock();
+  }
+
+  #newOutbox(): OutboxFile {
+    return new OutboxFile(this.#stage, (key, remaining) => this.fates.released(key, remaining));
   }
 
   /** A write in fragments counts as sent once it is queued: the client cannot know how much of it has arrived. */
@@ -156,10 +162,37 @@ export class Device {
     this.#stage.log?.(this.host.name, `has a clock that is ${this.host.skewMs} ms ahead`);
   }
 
-  changeUser(restarts: boolean): void {
-    this.login.change();
-    if (restarts) this.crash(false);
-    else this.host.core.serverLink?.renewCredential();
+  /** The other user signs in. The storage must refuse that user, whose own storage the application then opens. */
+  changeUser(): void {
+    const { host, login } = this;
+    this.#stop(false);
+    login.change();
+    const { record } = this.#outbox;
+    if (record !== undefined && mayOpen(record, { user: login.user }, true))
+      this.#stage.violate("secrecy", `${login.user} may open the storage of ${login.other}`);
+    const own = [this.fates, this.#saveState, this.#outbox, host.store, this.#levels, this.#restore] as const;
+    if (this.#switchBack === undefined) {
+      this.fates = new Fates(this.#stage, this.#accounts, this.#ledger, host);
+      this.#saveState = new SaveState(this.#stage, this.#ledger, host);
+      [this.#outbox, host.store, this.#levels, this.#restore] = [
+        this.#newOutbox(),
+        new ModelStore(),
+        new Map(),
+        undefined,
+      ];
+    } else this.#switchBack();
+    this.#switchBack = () => {
+      [this.fates, this.#saveState, this.#outbox, host.store, this.#levels, this.#restore] = own;
+    };
+    this.#start();
+  }
+
+  /** For a while the running client gets the other user's credentials. Only its first login can tell it which account is its own. */
+  confuseUsers(): void {
+    const { timeline, random } = this.#stage;
+    if (this.#outbox.record?.user === undefined) return;
+    this.login.confusedUntil = timeline.now + random.pick([100, 2000]);
+    this.host.core.serverLink?.credentials.replace();
   }
 
   #may(key: string, needed: Level): boolean {
@@ -299,11 +332,12 @@ export class Device {
     if (this.#stage.random.chance(0.7)) this.#levels = new Map(this.host.core.levels.entries);
     if (isCleared) [this.host.store, this.#levels, this.#isPinned] = [new ModelStore(), new Map(), false];
     this.#open.clear();
+    this.login.confusedUntil = 0;
   }
 
   #start(): void {
     this.host.start();
-    this.host.core.serverLink?.claim();
+    this.host.core.serverLink?.enter();
     this.#watchRecovered();
   }
 
@@ -327,9 +361,8 @@ export class Device {
         return ["selection", `${name} has not heard that it has ${level} of ${key}`];
       const isCompared = level !== "none" && (isOpen || (this.#isPinned && ruleOf(user, key) !== undefined));
       const outcome = { epoch: member.core.groups.get(key)?.epoch ?? 1, content: member.contentOf(key) };
-      const missing = this.fates.findMissing(key, outcome, user.id, isCompared);
+      const missing = this.fates.findMissing(key, outcome, isCompared);
       if (missing !== undefined) return ["delivery", missing];
-      if (this.fates.waitsForOtherUser(key, user.id)) continue;
       // A rebase that is still to come could make a write count twice.
       const group = core.groups.get(key);
       if (group !== undefined && core.serverLink.writes.isLacking(group))

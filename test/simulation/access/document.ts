@@ -8,13 +8,14 @@ export const DOCUMENT: AnyCrdtType = yjsDoc({ pushed: "array" });
 /** The client ids that were drawn from the seed. The library draws its own, which no run could repeat. */
 const seededIds = new WeakMap<object, number>();
 
-export function pushMark(mutator: unknown, mark: string, padding: number, random: Random): void {
+export function pushMark(mutator: unknown, mark: string, secret: string, padding: number, random: Random): void {
   const { doc } = mutator as YjsMutator;
   if (seededIds.get(doc) !== doc.clientID) {
     doc.clientID = 2 ** 31 + random.int(2 ** 31);
     seededIds.set(doc, doc.clientID);
   }
   doc.getArray<string>("pushed").push([mark]);
+  doc.getMap<string>("secrets").set("last", secret);
   if (padding === 0) return;
   // Yjs cannot roll back, so an update above the size limit must be divisible, as text is.
   const text = doc.getText("padding");

@@ -3,10 +3,10 @@ import { type Message, Run, RunWalk, writeNumber } from "@coppice/replication/te
 import type { Accounts } from "./accounts.ts";
 import type { Claim } from "./confirmation.ts";
 import { type Content, contentIn, idsIn, markOf, timesIn } from "./content.ts";
+import { mayHaveSeen } from "./delivery.ts";
 import { DOCUMENT } from "./document.ts";
 import type { Host } from "./host.ts";
 import type { EventId, Ledger, Write } from "./ledger.ts";
-import type { Login } from "./login.ts";
 import type { Stage } from "./stage.ts";
 import type { WireEnd } from "./wire.ts";
 
@@ -42,7 +42,6 @@ export class Fates {
   readonly #accounts: Accounts;
   readonly #ledger: Ledger;
   readonly #host: Host;
-  readonly #login: Login;
   readonly #fates = new Map<string, Fate>();
   /** The writes of each deletion that is not stored yet. A crash brings them back. */
   readonly #deleting = new Set<readonly Fate[]>();
@@ -50,12 +49,11 @@ export class Fates {
   readonly #told = new Set<string>();
   #server: WireEnd | undefined;
 
-  constructor(stage: Stage, accounts: Accounts, ledger: Ledger, host: Host, login: Login) {
+  constructor(stage: Stage, accounts: Accounts, ledger: Ledger, host: Host) {
     this.#stage = stage;
     this.#accounts = accounts;
     this.#ledger = ledger;
     this.#host = host;
-    this.#login = login;
   }
 
   #of(key: string): Fate[] {
@@ -104,6 +102,7 @@ export class Fates {
         if (!write.events.some((event) => event.actor === actor && event.seq === seq)) {
           this.#checkId(write, { actor, seq });
           write.events.push({ actor, seq });
+          write.wasLost ||= this.#fates.get(id)?.isConfirmed;
           write.base = this.#ledger.stores
             .get(this.#server?.peer ?? "")
             ?.vectorOf(write.key, write.epoch)
@@ -194,25 +193,14 @@ export class Fates {
     };
   }
 
-  /** Whether the group holds unconfirmed writes of another user than `user`, which wait for their own (rule 16). */
-  waitsForOtherUser(key: string, user: string): boolean {
-    return this.#of(key).some((fate) => this.#waits(fate, user));
-  }
-
-  #waits({ write, isAside }: Fate, user: string): boolean {
-    const { core } = this.#host;
-    const group = core.groups.get(write.key);
-    return write.user !== user && !isAside && group?.epoch === write.epoch && core.hasUnsent(group);
-  }
-
   /**
    * The exception that permits the client to set a write aside now. The rules of docs/internals/client-protocol.md are:
-   * `refused` 32; `level` 21 and 23; `epoch` 14 and 31; `size` and `user` 7 and 33; `forgotten` 10; `row` and `base` 34;
-   * `doubt` 35.
+   * `refused` 32; `level` 21 and 23; `epoch` 14 and 31; `size` 7 and 33; `forgotten` 10; `row` and `base` 34;
+   * `doubt` 35; `late` 35a.
    */
   #exception(fate: Fate): string | undefined {
     const { write } = fate;
-    const { key, epoch, user } = write;
+    const { key, epoch } = write;
     const ledger = this.#ledger;
     const stores = [...ledger.stores.values()];
     if (ledger.verdicts?.refused.has(write.id) === true) return "refused";
@@ -222,19 +210,19 @@ export class Fates {
     const stored = ledger.stores.get(this.#server?.peer ?? "")?.vectorOf(key, epoch);
     const isOnServer = ({ events }: Write): boolean =>
       events.some(({ actor, seq }) => (stored?.get(actor) ?? 0) >= seq);
-    const isOfPresentUser = (other: Write): boolean =>
-      other.author === write.author && other.key === key && other.user === this.#login.user && !isOnServer(other);
-    if (user !== this.#login.user && ledger.writes.some(isOfPresentUser)) return "user";
     if (fate.isForgotten && !isOnServer(write)) return "forgotten";
     const row = write.kind === "tally" ? ledger.writes.find(({ id }) => id === write.target) : undefined;
     if (row !== undefined && !isOnServer(row)) return "row";
-    // An edit of a Yjs document builds on the earlier ones, which may be another user's or too large to send.
+    // An edit of a Yjs document builds on the earlier ones, which may be too large to send.
     const isUnsendableBase = (other: Write): boolean =>
       other.author === write.author &&
-      (other.user !== user || other.padding > this.#stage.limits.clientMessageBytesMax) &&
+      other.padding > this.#stage.limits.clientMessageBytesMax &&
       (write.seen.marks.includes(markOf(other.id)) || other.seen === write.seen) &&
       !isOnServer(other);
     if (this.#stage.typeOf(key) === DOCUMENT && ledger.writes.some(isUnsendableBase)) return "base";
+    const isLate = (other: Write): boolean =>
+      other.key === key && other.target === write.target && mayHaveSeen(write, other) && !isOnServer(other);
+    if (write.kind === "delete" && ledger.writes.some(isLate)) return "late";
     if (ledger.isSole) return undefined;
     const isCounted = write.kind === "increment" || write.kind === "tally" || write.kind === "append";
     const needsRebase =
@@ -247,7 +235,7 @@ export class Fates {
   }
 
   /** The first write that the members lack without an exception. `isCompared`: the client compares the group. */
-  findMissing(key: string, { epoch, content }: Outcome, user: string, isCompared: boolean): string | undefined {
+  findMissing(key: string, { epoch, content }: Outcome, isCompared: boolean): string | undefined {
     for (const fate of this.#of(key)) {
       const { write } = fate;
       if (!fate.isCommitted || (content !== undefined && timesIn(content, write) > 0)) continue;
@@ -255,10 +243,9 @@ export class Fates {
       // A write that has reached a member ends with its epoch, even if the deletion overtakes its commit.
       const wasTaken = wasStored || write.events.some((event) => this.#ledger.wasTaken(key, write.epoch, event));
       if (wasTaken && (epoch !== write.epoch || (this.#ledger.epochs.get(key) ?? 1) > write.epoch)) continue;
-      // The client sends a write again only if it retains it, may write, and its author is signed in.
-      const isGivenUp = fate.isForgotten || (!isCompared && (this.#wasBelowWrite(write) || write.user !== user));
+      // The client sends a write again only if it retains it, and may write.
+      const isGivenUp = fate.isForgotten || (!isCompared && this.#wasBelowWrite(write));
       if (wasStored && fate.isConfirmed && isGivenUp) continue;
-      if (this.#waits(fate, user)) continue;
       const what = `${write.kind} ${write.id} in ${key}`;
       if (!this.#isSuperseded(write)) return `${what} is neither with the members nor in a superseded state`;
       if (!fate.isTold) return `${what} was set aside without a notice`;

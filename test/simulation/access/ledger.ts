@@ -34,6 +34,8 @@ export interface Write extends Operation {
   readonly events: EventId[];
   /** What its server had stored when a rebased copy was first sent. */
   base?: VersionVector | undefined;
+  /** Whether it was rebased after a server had confirmed it. */
+  wasLost?: boolean | undefined;
 }
 
 export class Ledger {

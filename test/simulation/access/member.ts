@@ -12,9 +12,10 @@ import {
 import { decodeGroupKey } from "@coppice/storage";
 import { RecentStates } from "../equal-sums.ts";
 import { expanded } from "../features.ts";
-import { type Accounts, Answers } from "./accounts.ts";
+import { type Accounts, Answers, RECHECK_MS } from "./accounts.ts";
 import { findUnstored } from "./confirmation.ts";
 import { TYPES } from "./content.ts";
+import { DeletedContent } from "./deleted-content.ts";
 import { Host } from "./host.ts";
 import { CLIENTS, type Ledger, clientOf } from "./ledger.ts";
 import { usersOf } from "./login.ts";
@@ -22,7 +23,6 @@ import { ModelStore } from "./model-store.ts";
 import { KEYS, type Stage } from "./stage.ts";
 import { type Port, type WireEnd, messagesOf } from "./wire.ts";
 
-const RECHECK_MS = 1200;
 /** These paddings take a journal beyond the 64 KiB at which a snapshot is due, and leave the state small. */
 const LONG_JOURNAL: readonly number[] = [23_000, 23_000, 23_000, 1];
 
@@ -50,6 +50,7 @@ export class Member {
   /** The version of each group's engine when it was last checked. */
   readonly #checked = new WeakMap<object, number>();
   readonly #backups: ModelStore[] = [new ModelStore()];
+  readonly #deleted: DeletedContent;
   #clients: ClientProtocol;
   #states = new RecentStates();
   #lacksType: boolean;
@@ -95,6 +96,11 @@ export class Member {
     this.#stage = stage;
     this.#accounts = accounts;
     this.#ledger = ledger;
+    this.#deleted = new DeletedContent(stage, ledger, (key) =>
+      [...this.#links.values()].flatMap(({ answers }) =>
+        answers.permits(key, "read", stage.now()) ? answers.users : [],
+      ),
+    );
     this.#lacksType = stage.fault("missing type", 0.2);
     this.host = new Host(stage, name, {
       options: () => (this.#lacksType ? { types: [] } : {}),
@@ -103,7 +109,10 @@ export class Member {
       effects: {
         send: (link, frame) => this.#send(link as WireEnd, frame, false),
         discovered: () => stage.violate("integrity", `${name} dials an address that a client gave`),
-        rechecked: (user) => user === "forged" && stage.violate("integrity", `${name} takes a client's recheck`),
+        rechecked: (user, prefix) => {
+          if (user === "forged") stage.violate("integrity", `${name} takes a client's recheck`);
+          for (const { answers } of this.#links.values()) answers.requested(user, prefix);
+        },
         notice: (code, message, about) => {
           stage.log?.(name, `${code}: ${message}`);
           // The end of the tick does not show the events that a deletion has followed within it.
@@ -124,6 +133,8 @@ export class Member {
     for (const message of link.outgoing.read(frame).map((sent) => expanded(sent, core))) {
       if (isToClient && !this.#mayHear(link.peer, message))
         this.#stage.violate("secrecy", `${name} sends ${link.peer} ${JSON.stringify(message)}`);
+      const secret = isToClient && this.#deleted.findIn(message, this.#links.get(link.peer)?.answers.users ?? []);
+      if (secret) this.#stage.violate("secrecy", `${name} sends ${link.peer} the deleted content of ${secret}`);
       if (message.kind === "sums") this.#states.observe(core.groups.views());
       const unstored = findUnstored(this.#ledger, link.peer, message, this.#states);
       if (unstored !== undefined)
@@ -307,6 +318,7 @@ export class Member {
       this.#stage.violate("integrity", `${this.host.name} follows a client into epoch ${group.epoch} of ${key}`);
     }
     for (const group of this.host.core.active) this.#checkEvents(group);
+    this.#deleted.endTick(this.host);
     this.#states.observe(this.host.core.active);
     for (const { id, waiting, selections, levels, queueBytes } of this.#clients.linked.values()) {
       const { clientSelectionsMax, clientQueueBytesMax } = this.#stage.limits;

@@ -62,10 +62,10 @@ export class Outages {
       this.#disconnect(device.host.name, 0);
       device.restore();
     } else if (stage.fault("clock jump", 0.015)) device.setClock();
-    else if (stage.fault("changed user", 0.01)) {
-      const restarts = stage.random.chance(0.5);
-      if (restarts) this.#disconnect(device.host.name, 0);
-      device.changeUser(restarts);
+    else if (stage.fault("other user's credential", 0.01)) device.confuseUsers();
+    else if (stage.fault("changed user", 0.02)) {
+      this.#disconnect(device.host.name, 0);
+      device.changeUser();
     } else return false;
     return true;
   }

@@ -38,6 +38,11 @@ export class OutboxFile {
     };
   }
 
+  /** What a process would read now. */
+  get record(): Environment["outbox"] {
+    return this.open().outbox;
+  }
+
   #save(json: string, done: (isSaved: boolean) => void): void {
     const stage = this.#stage;
     const { timeline, random } = stage;

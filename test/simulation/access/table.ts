@@ -5,12 +5,17 @@ import type { Content, Operation } from "./content.ts";
 const ROWS = rowMap({ tally: pnCounter });
 export const TABLE: AnyCrdtType = ROWS;
 
-export function changeTable(mutator: unknown, mark: string, { id, kind, target, amount, padding }: Operation): void {
+export function changeTable(
+  mutator: unknown,
+  mark: string,
+  secret: string,
+  { id, kind, target, amount, padding }: Operation,
+): void {
   const rows = mutator as MutatorOf<typeof ROWS>;
   rows.set(mark, { id });
   // The id makes the row differ, and only a row that differs is written.
   if (padding > 0) rows.set("padding", { text: id.padEnd(padding, "-") });
-  if (kind === "set") rows.set(target, { id });
+  if (kind === "set") rows.set(target, { id, secret });
   else if (kind === "delete") rows.delete(target);
   else if (kind === "row") rows.set(id, { id });
   else if (kind === "tally") rows.at(target).tally.increment(amount);

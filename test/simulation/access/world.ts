@@ -1,7 +1,7 @@
 // An access world: one or two members, two honest clients and a hostile one, under faults and then in calm.
 import { isDeepStrictEqual } from "node:util";
 import { Random } from "../random.ts";
-import { Accounts } from "./accounts.ts";
+import { APPLICATION_OUTAGE_MS, Accounts } from "./accounts.ts";
 import { findMisplaced } from "./delivery.ts";
 import { Device } from "./device.ts";
 import type { Host } from "./host.ts";
@@ -214,12 +214,22 @@ export class AccessWorld {
     const [key, device, member] = [random.pick(KEYS), random.pick(this.#devices), random.pick(this.#members)];
     if (this.#changeRights(key, member) || this.#outages.strike(device, member)) return;
     if (stage.fault("hostile message", 0.2)) this.#intruder.act(key, member.host.core);
+    else if (stage.fault("failing application", 0.004)) this.#failApplication(key, member);
     else if (stage.fault("deletion", 0.04)) random.pick([device, member]).delete(key);
     else if (stage.fault("closing", 0.1)) device.close(key);
     else if (stage.fault("pinning", 0.05)) device.togglePin();
     else if (stage.fault("forgetting", 0.05)) device.forget(key);
     else if (random.chance(0.15)) member.write(key);
     else device.write(key);
+  }
+
+  /** The member goes on writing, so a link whose rights outlast the outage would show. */
+  #failApplication(key: string, member: Member): void {
+    this.#accounts.failsUntil = this.#stage.timeline.now + APPLICATION_OUTAGE_MS;
+    for (let left = 4; left > 0; left--) {
+      this.#wait(APPLICATION_OUTAGE_MS / 4 - HEARTBEAT_MS);
+      member.write(key);
+    }
   }
 
   #changeRights(key: string, { host }: Member): boolean {

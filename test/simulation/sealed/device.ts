@@ -63,6 +63,7 @@ export class Device {
         limits: { ...stage.limits, clientMessageBytesMax: MESSAGE_BYTES_MAX },
         selections: [],
         client: {
+          opener: {},
           levels: new Map(),
           levelsChanged: () => {},
           loginChanged: () => {},

@@ -46,7 +46,8 @@ export const yjsPatcher: Patcher<YjsState> = {
     writer.bytes(Uint8Array.of(0));
     writer.raw(structs);
     writer.uint(deletions.size);
-    for (const [client, numbers] of deletions) for (const number of [client, numbers.length / 2, ...numbers]) writer.uint(number);
+    for (const [client, numbers] of deletions)
+      for (const number of [client, numbers.length / 2, ...numbers]) writer.uint(number);
     return writer.take();
   },
 };

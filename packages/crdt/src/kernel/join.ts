@@ -176,7 +176,8 @@ class Join {
     const id = (actor: number, seq: number): number => actor * SEQ_LIMIT + seq;
     const present = new Set(theirs?.entries.map((entry) => id(this.#indexes[entry.actor] as number, entry.seq)));
     const kept = ours.entries.filter(
-      (entry) => onlyAdds || entry.seq > (this.#theirs[entry.actor] as number) || present.has(id(entry.actor, entry.seq)),
+      (entry) =>
+        onlyAdds || entry.seq > (this.#theirs[entry.actor] as number) || present.has(id(entry.actor, entry.seq)),
     );
     const before = kept.length;
     const mine = new Set(ours.entries.map((entry) => id(entry.actor, entry.seq)));

@@ -82,7 +82,8 @@ function touch(tree: Touched, path: readonly string[], isWrite: boolean): void {
 /** The scope of the stores under one key. Maps of several kinds share it. */
 function scopeOf(chains: readonly (Store | undefined)[], touched: Touched, present: WithoutRemains): Scope {
   const maps: MapStore[] = [];
-  for (let store of chains) for (; store !== undefined; store = store.sibling) if (store.shape === SHAPE_MAP) maps.push(store);
+  for (let store of chains)
+    for (; store !== undefined; store = store.sibling) if (store.shape === SHAPE_MAP) maps.push(store);
   const size = maps.reduce((sum, { children }) => sum + children.size, 0);
   const mask = Math.min(2 ** Math.floor(Math.log2(Math.max(1, size / BUCKET_KEYS))) - 1, MASK_MAX);
   const [keys, buckets] = [new Map<string, Scope | undefined>(), new Set<number>()];

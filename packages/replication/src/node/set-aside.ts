@@ -58,7 +58,8 @@ export class SetAside {
   async #read(): Promise<void> {
     for await (const page of this.#storage.listSuperseded()) for (const state of page) this.add(state);
     if (this.#states.size === 0) return;
-    for await (const page of this.#storage.listNotes?.({ prefix: "a" }) ?? []) for (const note of page) this.noted(note);
+    for await (const page of this.#storage.listNotes?.({ prefix: "a" }) ?? [])
+      for (const note of page) this.noted(note);
   }
 
   /** Adds a state that is about to be stored. A client can be in one epoch twice, and the second state must not replace the first. */

@@ -19,5 +19,6 @@ export { RunBuilder } from "../core/events/run-builder.ts";
 export { recoverVector } from "../core/wire/vector-sketch.ts";
 export { markProcess, markRecounting } from "../core/group/actor-layout.ts";
 export { retrySoon } from "../clients/protocol/writes/group-writes.ts";
+export { mayOpen } from "../clients/protocol/writes/storage-user.ts";
 export { writeNumber } from "../clients/common/write-ids.ts";
 export { Sketch } from "../core/wire/sketch.ts";

@@ -156,7 +156,9 @@ function checkRecipient(
   }
   // RFC 7519, 4.1.3: a recipient that `aud` does not name must refuse the token.
   if (audiences === undefined && claims.aud !== undefined)
-    throw new Error(`"aud" is ${JSON.stringify(claims.aud)}, but no audience is configured: set it if it names this service`);
+    throw new Error(
+      `"aud" is ${JSON.stringify(claims.aud)}, but no audience is configured: set it if it names this service`,
+    );
   if (audiences === undefined) return;
   // Cognito's access tokens and Clerk's session tokens name only the application that asked for them.
   const candidates = issuer === undefined ? ["aud"] : ["aud", "client_id", "azp"];

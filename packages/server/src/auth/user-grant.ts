@@ -72,7 +72,10 @@ export class UserGrant extends Grant {
       credential,
       user,
     );
-    this.#interval = setInterval(() => this.#recheck(() => this.#rights.recheckAll()), environment.access.recheckIntervalMs).unref();
+    this.#interval = setInterval(
+      () => this.#recheck(() => this.#rights.recheckAll()),
+      environment.access.recheckIntervalMs,
+    ).unref();
   }
 
   override get user(): User {

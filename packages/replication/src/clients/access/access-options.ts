@@ -80,7 +80,9 @@ export function checkCredentials(given: Credentials): readonly string[] {
 
 /** Calls the source if it is a function. Rejects as that does, or as {@link checkCredentials} throws. */
 export async function fetchCredentials(source: CredentialSource, signal: AbortSignal): Promise<readonly string[]> {
-  return checkCredentials(typeof source === "function" ? await abortable(Promise.resolve(source({ signal })), signal) : source);
+  return checkCredentials(
+    typeof source === "function" ? await abortable(Promise.resolve(source({ signal })), signal) : source,
+  );
 }
 
 const ACCESS: OptionNames<Access> = {

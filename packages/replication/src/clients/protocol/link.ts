@@ -538,8 +538,7 @@ export class ServerLink implements CoreRole {
   #admitLogin(server: Peer, { serial, accepted }: CredentialReply): boolean {
     const { credentials, writes } = this;
     const wasMistaken = this.#isMistaken;
-    this.#isMistaken =
-      !!this.#users && !writes.authors.admit(this.#users, accepted >= credentials.count);
+    this.#isMistaken = !!this.#users && !writes.authors.admit(this.#users, accepted >= credentials.count);
     if (!this.#isMistaken) {
       // The answers to the selections may have been dropped.
       if (wasMistaken) {

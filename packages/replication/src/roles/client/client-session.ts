@@ -45,7 +45,12 @@ export class ClientSession implements ClientRoleEnvironment {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #written: Promise<void> = Promise.resolve();
 
-  constructor(parts: NodeParts, source: CredentialSource, { levels, outbox, opener }: ClientMemory, hooks: DriverHooks) {
+  constructor(
+    parts: NodeParts,
+    source: CredentialSource,
+    { levels, outbox, opener }: ClientMemory,
+    hooks: DriverHooks,
+  ) {
     this.#source = source;
     this.levels = levels;
     this.outbox = outbox;

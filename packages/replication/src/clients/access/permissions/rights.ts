@@ -170,7 +170,8 @@ export class Rights {
   /** Asks what is due. Call at the end of a tick, so that all its groups go into one question. */
   ask(): void {
     // The groups of a failed recheck were decided with the former claims.
-    if (this.#prefixes.length > 0 && !this.#isIdentifying) this.#identify(this.#hasIdentifyFailed ? [""] : this.#prefixes);
+    if (this.#prefixes.length > 0 && !this.#isIdentifying)
+      this.#identify(this.#hasIdentifyFailed ? [""] : this.#prefixes);
     const mayRetry = this.#mayRetry;
     if (this.#wanted.size === 0 && mayRetry === "no") return;
     this.#mayRetry = "no";
@@ -264,7 +265,8 @@ export class Rights {
         else if (isNews && other.open.delete(key)) this.#wanted.add(key);
       // A call that began before the failed batch may have missed its recheck.
       if (serial > (this.#failed.get(key)?.serial ?? 0)) this.#failed.delete(key);
-      if (serial > (this.#strict.get(key) ?? Infinity)) for (const keys of [this.#strict, this.#suspended]) keys.delete(key);
+      if (serial > (this.#strict.get(key) ?? Infinity))
+        for (const keys of [this.#strict, this.#suspended]) keys.delete(key);
       const waits = defers(level) || (this.#repeated.has(key) && this.isRechecking);
       if (!waits || this.#decided.has(key)) this.#decided.set(key, level);
     }
@@ -281,7 +283,9 @@ export class Rights {
     const keys = purpose === "batch" ? [...open, ...(this.#byKind(this.#wanted).get(kind) ?? [])] : [];
     // A group keeps its place and size, so that frequent rechecks do not restart the search.
     for (const key of keys) this.#failed.set(key, { serial, size: this.#failed.get(key)?.size ?? half(keys.length) });
-    const lost = [...open, ...keys].filter((key) => this.#strict.has(key) && (this.#decided.get(key) ?? "none") !== "none");
+    const lost = [...open, ...keys].filter(
+      (key) => this.#strict.has(key) && (this.#decided.get(key) ?? "none") !== "none",
+    );
     for (const key of lost) this.#suspended.add(key);
     const [key = ""] = open;
     const failure = this.#failed.get(key);

@@ -60,7 +60,8 @@ export class Authors {
   claim(claim: string | undefined): void {
     this.#opener = { ...this.#opener, claim };
     for (const notes of Object.values(this.#outbox.record.groups)) {
-      const renamed = (name: string): string => (name === claim ? (this.#outbox.changed(), nameOf(this.#opener.user)) : name);
+      const renamed = (name: string): string =>
+        name === claim ? (this.#outbox.changed(), nameOf(this.#opener.user)) : name;
       for (const field of ["author", "deleter"] as const) notes[field] &&= renamed(notes[field]);
       for (const label of notes.authors ?? []) label[2] = renamed(label[2]);
     }

@@ -65,5 +65,7 @@ export function mayOpen(record: OutboxRecord, opener: StorageUser, isLasting: bo
     deleter,
     ...authors.map((label) => label[2]),
   ]);
-  return ownerOf(record) === undefined || [pending, claim, user, ...labels].some((name) => isNameOf(record, opener, name));
+  return (
+    ownerOf(record) === undefined || [pending, claim, user, ...labels].some((name) => isNameOf(record, opener, name))
+  );
 }
