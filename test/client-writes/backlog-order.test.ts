@@ -40,7 +40,7 @@ async function file({ node, cards }: Device, id: string, title = "good"): Promis
 }
 
 async function setAside({ node }: Device): Promise<string[]> {
-  const states = await node.superseded();
+  const states = await node.listSetAside();
   return states.flatMap(({ id, writes = [] }) => writes.map(() => String(id[0]))).sort();
 }
 

@@ -1,6 +1,6 @@
 // A tab edits the initial content of a document that exists, and meets the server's copy while its author is typing.
 // @module-tag deep
-import { YjsProvider, supersededDoc, yjsDoc } from "coppice/yjs";
+import { YjsProvider, setAsideDoc, yjsDoc } from "coppice/yjs";
 import { expect, it } from "vitest";
 import * as Y from "yjs";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
@@ -37,7 +37,7 @@ it.for([false, true].flatMap((deletes) => [false, true].map((restarts) => ({ del
       await doc.whenSynced;
       for (const each of [anns, doc])
         expect(linesOf(each).toJSON()).toEqual(["a".repeat(30), ...(deletes ? [] : ["Bob"])]);
-      const state = await node.readSuperseded(ID, 1);
-      expect(state && linesOf(supersededDoc(state)).toJSON()).toEqual(deletes ? ["Bob"] : undefined);
+      const state = await node.readSetAside(ID, 1);
+      expect(state && linesOf(setAsideDoc(state)).toJSON()).toEqual(deletes ? ["Bob"] : undefined);
     }),
 );

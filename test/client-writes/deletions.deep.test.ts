@@ -252,13 +252,13 @@ it("does not bring back a deleted group and its writes if the device ends before
     await sleep(100);
     await site.server.cards.put({ board: "p", id: "new" });
     await node.connect(SERVER);
-    while (!site.notices.some((notice) => notice.includes("MOVED_ASIDE"))) await sleep(1);
+    while (!site.notices.some((notice) => notice.includes("SET_ASIDE"))) await sleep(1);
     site.isOffline = true;
     const ann = await site.open("ann");
     const offline = rowsOf(ann);
     await ann.node.connect(SERVER);
     await site.rest();
-    const listed = (await ann.node.superseded()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
+    const listed = (await ann.node.listSetAside()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
     expect({ offline, listed, rows: rowsOf(ann) }).toEqual({ offline: [], listed: ["p\0unsent"], rows: ["p.new"] });
   }));
 
@@ -289,7 +289,7 @@ it.for(["write", "read"])("a table drops the rows of a re-creation that is refus
     await site.serve();
     await ann.node.connect(SERVER);
     await site.rest();
-    expect(await ann.node.superseded()).toHaveLength(1);
+    expect(await ann.node.listSetAside()).toHaveLength(1);
     expect(rowsOf(ann)).toEqual([]);
   }),
 );

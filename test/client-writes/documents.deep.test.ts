@@ -41,7 +41,7 @@ describe.for(SETTINGS)("a value above the limit, in $name, with tabs: $hasTabs",
     await until(() => stored.value().body).toBe("start before with after!");
     await until(state).toMatchObject({ ...SAVED, setAside: 1 });
     expect(page.contentHash()).toBe(stored.contentHash());
-    expect(await client.superseded()).toMatchObject([{ writes: [{ reason: "it is larger than the server accepts" }] }]);
+    expect(await client.listSetAside()).toMatchObject([{ writes: [{ reason: "it is larger than the server accepts" }] }]);
     expect(codes()).toEqual(["WRITE_REFUSED"]);
   });
 
@@ -149,7 +149,7 @@ describe.for(SETTINGS)("without write access, in $name, with tabs: $hasTabs", (s
       await until(() => stored.value().body).toBe("> start one two three four");
       // An application that offered the state to its user would double the text.
       await until(state).toMatchObject({ ...SAVED, setAside: 0 });
-      expect([await client.superseded(), codes()]).toEqual([[], ["WRITE_REFUSED", "WRITE_REFUSED"]]);
+      expect([await client.listSetAside(), codes()]).toEqual([[], ["WRITE_REFUSED", "WRITE_REFUSED"]]);
     },
   );
 
@@ -176,10 +176,10 @@ describe.for(SETTINGS)("without write access, in $name, with tabs: $hasTabs", (s
     grant("write");
     await until(() => second.page.access).toBe("write");
     await refuse(second, " sent", 3);
-    const kept = (await client.superseded()).slice(0, 2);
+    const kept = (await client.listSetAside()).slice(0, 2);
     grant("write");
     await until(() => stored.value().body).toBe("start sent");
-    await until(() => client.superseded()).toEqual(kept);
+    await until(() => client.listSetAside()).toEqual(kept);
   });
 
   it("edits are never stored, and end with the last handle", depthOf(setting), async () => {

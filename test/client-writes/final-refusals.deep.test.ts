@@ -111,7 +111,7 @@ describe("a tab's write that crosses the news of a replaced state", () => {
     await tab.cards.put({ board: "p", id: "next" });
     expect(await site.rest()).toBe(true);
     expect(rowsOf(tab)).toEqual(rowsOf(site.server));
-    const listed = (await tab.node.superseded()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
+    const listed = (await tab.node.listSetAside()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
     return { outcome: await outcome, rows: rowsOf(site.server), listed };
   }
 
@@ -207,7 +207,7 @@ describe("a slow tab whose leader changes", () => {
       channels.release();
       await change();
       await sleep(5000);
-      const listed = (await tab.node.superseded()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
+      const listed = (await tab.node.listSetAside()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
       expect([await insertion, rowsOf(site.server), listed]).toEqual([
         "FORBIDDEN",
         ["p.first", "q.first"],
@@ -217,7 +217,7 @@ describe("a slow tab whose leader changes", () => {
   );
 
   async function listed({ node }: Device): Promise<string[]> {
-    return (await node.superseded()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
+    return (await node.listSetAside()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
   }
 
   it.for(["read", "none"] as const)("lists the write that no leader has taken, at the level %s", (level) =>
@@ -363,7 +363,7 @@ describe("writes that only their tabs hold when the permission is revoked", () =
       const [{ node }] = await revoke(site, channels);
       channels.release();
       await site.rest();
-      const listed = (await node.superseded()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
+      const listed = (await node.listSetAside()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
       expect(listed.sort()).toEqual(["p\0early", "p\0late0", "p\0late1"]);
     }));
 

@@ -174,7 +174,7 @@ test("a server's change to a row that a client has withdrawn is rejected and kep
     [2, 10, 0],
     [2, 10, 0],
   ]);
-  expect(await a.node.superseded()).toHaveLength(1);
+  expect(await a.node.listSetAside()).toHaveLength(1);
 });
 
 describe.skipIf(!hasPostgres)("on PostgreSQL", () => {

@@ -9,7 +9,7 @@ export interface Observation extends Circumstances {
   readonly clients: readonly State[];
   /** For each write: `resolved`, `pending`, the code of its rejection, or `gone` if its page ended first. */
   readonly promises: readonly string[];
-  /** The writes that `superseded()` lists; undefined if its entries name none. */
+  /** The writes that `listSetAside()` lists; undefined if its entries name none. */
   readonly listed: ReadonlySet<number> | undefined;
   /** Whether the list is that of a copy of the device from before the promises were settled. */
   readonly isDeviceRestored?: boolean;

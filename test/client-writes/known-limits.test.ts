@@ -67,7 +67,7 @@ function statesSetAside(hasUnsentDeletion: boolean): Promise<number> {
     await bob.node.connect(SERVER);
     await sleep(120_000);
     expect((await site.server.node.open(id, type)).value()).toEqual({ ann: 1 });
-    return (await bob.node.superseded()).length;
+    return (await bob.node.listSetAside()).length;
   });
 }
 

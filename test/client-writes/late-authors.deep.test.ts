@@ -141,7 +141,7 @@ async function expectHealed(site: Site, given: Course, order: string): Promise<v
     const { node } = await open(user);
     await sleep(10_000);
     expect(await site.rest()).toBe(true);
-    listed.push(...(await node.superseded()).flatMap(({ writes }) => writes ?? []));
+    listed.push(...(await node.listSetAside()).flatMap(({ writes }) => writes ?? []));
   }
   const { replica } = await open("newcomer");
   await site.rest();
@@ -354,7 +354,7 @@ async function undoDeletion(site: Site, bob: Cards, meanwhile?: () => Promise<un
 async function listedKeys(site: Site, user: string): Promise<unknown[]> {
   const { node } = await site.open(user);
   await sleep(10_000);
-  return (await node.superseded()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
+  return (await node.listSetAside()).flatMap(({ writes = [] }) => writes.flatMap(({ keys }) => keys));
 }
 
 const EDITS = {
@@ -402,8 +402,8 @@ it.for(["ann bob", "bob ann"])("a deletion counts beside another user's undone o
     for (const user of order.split(" ")) {
       const { node } = await site.open(user);
       await sleep(10_000);
-      for (const { id, epoch, serial } of await node.superseded())
-        kept.push([user, Object.keys((await node.readSuperseded(id, epoch, serial))?.value as object).toSorted()]);
+      for (const { id, epoch, serial } of await node.listSetAside())
+        kept.push([user, Object.keys((await node.readSetAside(id, epoch, serial))?.value as object).toSorted()]);
     }
     expect(rowsOf(site.server)).toEqual([]);
     expect(kept).toContainEqual(["bob", ["p\0x", "p\0y"]]);

@@ -29,7 +29,7 @@ async function write(node: BaseNode, id: GroupId, value = "x"): Promise<void> {
 }
 
 const codesOf = async (node: BaseNode) =>
-  (await node.superseded()).flatMap(({ writes = [] }) => writes.map(({ code }) => code));
+  (await node.listSetAside()).flatMap(({ writes = [] }) => writes.map(({ code }) => code));
 
 describe.each(["client", "tab"])("a %s", { tags: "deep" }, (kind) => {
   /** The client starts offline. */
@@ -89,7 +89,7 @@ describe.each(["client", "tab"])("a %s", { tags: "deep" }, (kind) => {
     const [{ id }] = [await put(), await put()];
     await connect();
     await expect.poll(() => state(), SOON).toMatchObject({ status: "saved on the server", setAside: 2 });
-    expect((await node.superseded()).length).toBeGreaterThan(5);
+    expect((await node.listSetAside()).length).toBeGreaterThan(5);
     for (const below of [[id], [id, 2]]) expect(state([domain, "photos", ...below]).setAside).toBe(1);
   });
 

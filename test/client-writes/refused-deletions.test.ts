@@ -13,7 +13,7 @@ const ACK = { ack: { replicas: 1 }, timeoutMs: 99_000 };
 const row = (place: string, title = "new") => ({ board: place.charAt(0), id: place.slice(1), title });
 
 async function listed({ node }: Device): Promise<string[]> {
-  const writes = (await node.superseded()).flatMap((state) => setAsideWrites(CARDS, state));
+  const writes = (await node.listSetAside()).flatMap((state) => setAsideWrites(CARDS, state));
   return writes.flatMap(({ keys }) => keys.map((key) => key.join("."))).toSorted();
 }
 
@@ -54,7 +54,7 @@ it.for(["never", "before the deletion", "after the deletion"])(
       await first.cards.put(row("p2"));
       const ann = restart === "before the deletion" ? await site.open("ann") : first;
       await ann.node.delete(P);
-      expect(await ann.node.superseded()).toEqual([]);
+      expect(await ann.node.listSetAside()).toEqual([]);
       return restart === "after the deletion" ? await site.open("ann") : ann;
     };
     expect(await outcomeOf(true, write)).toEqual(["p.1 q.1", "p.2"]);
@@ -71,8 +71,8 @@ it("the state has their values, and leaves the device once the deletion counts",
       site.network.heal();
       await node.connect(SERVER);
       await site.rest();
-      const states = await node.superseded();
-      const values = await Promise.all(states.map(({ id, epoch, serial }) => node.readSuperseded(id, epoch, serial)));
+      const states = await node.listSetAside();
+      const values = await Promise.all(states.map(({ id, epoch, serial }) => node.readSetAside(id, epoch, serial)));
       expect(values.map((state) => JSON.stringify(state?.value).includes("offline work"))).toEqual(
         isRefused ? [true] : [],
       );
@@ -112,9 +112,9 @@ it("the writes of a closed group are listed", async () => {
     site.network.heal();
     await node.connect(SERVER);
     await site.rest();
-    const [state, ...others] = await node.superseded();
+    const [state, ...others] = await node.listSetAside();
     expect([state?.writes?.length, others]).toEqual([1, []]);
-    expect((await node.readSuperseded(id, 1, state?.serial))?.value).toBe(11);
+    expect((await node.readSetAside(id, 1, state?.serial))?.value).toBe(11);
   });
 });
 
@@ -469,7 +469,7 @@ it.for([false, true])(
       await sleep(10_000);
       await bob.cards.replaceAll([row("q2")]);
       await sleep(10_000);
-      expect([rowsOf(site.server), await bob.node.superseded()]).toEqual([["p.1", "q.2"], []]);
+      expect([rowsOf(site.server), await bob.node.listSetAside()]).toEqual([["p.1", "q.2"], []]);
       const again = await site.open("ann");
       expect([await site.rest(), rowsOf(again)]).toEqual([true, ["p.1", "q.2"]]);
       expect(await listed(again)).toEqual(writes ? ["p.2", "p.3"] : ["p.2"]);

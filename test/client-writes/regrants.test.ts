@@ -236,7 +236,7 @@ it.for(["client", "tab"])("a revoked copy is emptied after seven days while a %s
       events.push(device.node.group(["cards", "p"])?.events);
     }
     expect(events).toEqual([2, 0]);
-    expect(await device.node.superseded()).toEqual([]);
+    expect(await device.node.listSetAside()).toEqual([]);
     await grant(true);
     await device.cards.put({ board: "p", id: "z" });
     await site.rest();

@@ -20,7 +20,7 @@ const outcomeOf = (write: PromiseLike<unknown>): Promise<string> =>
   );
 
 async function listed(node: Device["node"]): Promise<unknown[]> {
-  return (await node.superseded()).flatMap(({ writes = [] }) => writes);
+  return (await node.listSetAside()).flatMap(({ writes = [] }) => writes);
 }
 
 /** Returns a function that changes the level of all users. */
@@ -122,7 +122,7 @@ it("a member's tab sets a write aside that crosses the deletion of its group", (
     await sleep(100);
     channels.release();
     await sleep(100);
-    expect(await tab.superseded()).toHaveLength(1);
+    expect(await tab.listSetAside()).toHaveLength(1);
   }));
 
 it("a slow tab does not list a confirmed write that an emptied state lacks", () =>

@@ -94,7 +94,7 @@ export async function runCourse(site: Site, steps: readonly string[], returns: r
     devices.push({ node, notes: await openNotes(node) });
     if (!(await site.rest())) throw new Error(`the writes of ${name} do not settle`);
   }
-  const states = (await Promise.all(devices.map(({ node }) => node.superseded()))).flat();
+  const states = (await Promise.all(devices.map(({ node }) => node.listSetAside()))).flat();
   const keys = states.flatMap(({ writes = [] }) => writes.flatMap((each) => each.keys ?? []));
   const listed = IDS.filter((id) => keys.some((key) => key.endsWith(id)));
   const after = rowsById(await openNotes(site.server.node));

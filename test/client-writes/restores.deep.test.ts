@@ -84,7 +84,7 @@ it("an update inserts no row whose move is lost, also after a transaction that h
     await ann.node.connect(SERVER);
     expect(await site.rest()).toBe(true);
     expect(rowsOf(site.server)).toEqual(["p.x", "q.y"]);
-    expect((await ann.node.superseded()).flatMap(({ writes }) => writes)).toHaveLength(3);
+    expect((await ann.node.listSetAside()).flatMap(({ writes }) => writes)).toHaveLength(3);
   }));
 
 it.for(["after-commit", "at-once"] as const)(
@@ -234,7 +234,7 @@ it.for([
       const ann = await site.open("ann");
       expect(await site.rest()).toBe(true);
       expect([rowsOf(site.server), rowsOf(ann)]).toEqual([expected.rows, expected.rows]);
-      expect((await ann.node.superseded()).length).toBe(expected.listed);
+      expect((await ann.node.listSetAside()).length).toBe(expected.listed);
       expect(site.server.cards.get(["p", "x"])?.n ?? 1).toBe(1);
     }
   }),

@@ -1,5 +1,5 @@
 // Runs one case with one fault on the virtual clock, and judges it.
-import type { SupersededGroup } from "coppice";
+import type { SetAsideGroup } from "coppice";
 import { describeError } from "../harness/command.ts";
 import { inVirtualTime } from "../simulation/fleet/virtual-time.ts";
 import { browserGlobals, replaceGlobals } from "./browser.ts";
@@ -51,7 +51,7 @@ export function formatFailure({ name }: Case, fault: Fault, { kind, detail }: Fa
 
 async function observe(world: World, fault: Fault): Promise<Observation> {
   const unrest = await world.rest();
-  const stored = await world.page.node.superseded();
+  const stored = await world.page.node.listSetAside();
   world.log?.(`superseded(): ${JSON.stringify(stored)}`);
   const times = timesOfListedWrites(stored);
   const statesOfGroups = stored.map(({ id }) => stored.filter((other) => String(other.id) === String(id)).length);
@@ -70,8 +70,8 @@ async function observe(world: World, fault: Fault): Promise<Observation> {
 }
 
 /** Undefined if there are entries, and none has the field `writes`. */
-function timesOfListedWrites(stored: readonly SupersededGroup[]): number[] | undefined {
-  const entries: readonly (SupersededGroup & { readonly writes?: readonly { readonly time: number }[] })[] = stored;
+function timesOfListedWrites(stored: readonly SetAsideGroup[]): number[] | undefined {
+  const entries: readonly (SetAsideGroup & { readonly writes?: readonly { readonly time: number }[] })[] = stored;
   if (entries.length > 0 && entries.every(({ writes }) => writes === undefined)) return undefined;
   return entries.flatMap(({ writes }) => writes?.map(({ time }) => time) ?? []);
 }

@@ -1,6 +1,6 @@
 // The list of the writes in a state that is set aside.
 import {
-  type SupersededGroup,
+  type SetAsideGroup,
   createGroupStore,
   createNode,
   createUndoManager,
@@ -48,7 +48,7 @@ it.for([
       else await ann.node.connect(SERVER);
       await sleep(2000);
       await site.rest();
-      const writes = (await ann.node.superseded()).flatMap((state) => setAsideWrites(CARDS, state));
+      const writes = (await ann.node.listSetAside()).flatMap((state) => setAsideWrites(CARDS, state));
       expect(writes.map(({ keys }) => String(keys[0]?.[1])).sort()).toEqual(isSole ? ["lost", ...unsent] : unsent);
     }),
 );
@@ -75,7 +75,7 @@ it("lists the keys of an encrypted undo and redo that fail with their step", () 
     await history.redo();
     await node.connect(SERVER);
     await site.rest();
-    const state = await node.readSuperseded(["values"], 1);
+    const state = await node.readSetAside(["values"], 1);
     expect(state?.writes?.map(({ keys }) => keys)).toEqual([["x"], ["x"], ["x"]]);
   }));
 
@@ -95,16 +95,16 @@ it("lists the keys of an encrypted table only to a reader that can decrypt it", 
     level = "read";
     await node.connect(SERVER);
     await site.rest();
-    const keysIn = (states: (SupersededGroup | undefined)[]) =>
+    const keysIn = (states: (SetAsideGroup | undefined)[]) =>
       states.flatMap((state) => (state ? setAsideWrites(secrets, state) : [])).map(({ keys }) => keys);
-    const { id, epoch } = (await node.superseded())[0] as SupersededGroup;
-    expect(keysIn([await node.readSuperseded(id, epoch)])).toEqual([["second"], ["first"]]);
+    const { id, epoch } = (await node.listSetAside())[0] as SetAsideGroup;
+    expect(keysIn([await node.readSetAside(id, epoch)])).toEqual([["second"], ["first"]]);
 
     const reloaded = (await site.open("ann")).node;
-    const [state] = await reloaded.superseded();
+    const [state] = await reloaded.listSetAside();
     expect(state?.writes?.map(Object.keys)).toEqual(Array(2).fill(["id", "time", "keys", "reason", "code"]));
     expect(keysIn([state])).toEqual([[], []]);
-    const content = await reloaded.readSuperseded(id, epoch, undefined, secrets.type);
+    const content = await reloaded.readSetAside(id, epoch, undefined, secrets.type);
     expect(keysIn([content])).toEqual([["second"], ["first"]]);
   }));
 
@@ -184,9 +184,9 @@ it.for(
     const ann = await site.open("ann");
     await site.rest();
     expect(rowsOf(ann)).toEqual(["p.kept"]);
-    const lists = (await ann.node.superseded()).map((state) => setAsideWrites(CARDS, state).map(({ keys }) => keys));
+    const lists = (await ann.node.listSetAside()).map((state) => setAsideWrites(CARDS, state).map(({ keys }) => keys));
     expect(lists).toEqual(unsent.map((id) => [[["p", id]]]));
-    expect(site.notices.filter((notice) => /WRITE_REFUSED|MOVED_ASIDE/.test(notice))).toHaveLength(unsent.length);
+    expect(site.notices.filter((notice) => /WRITE_REFUSED|SET_ASIDE/.test(notice))).toHaveLength(unsent.length);
   }),
 );
 
@@ -220,7 +220,7 @@ it.for(["is busy", "is closed", "is forbidden by now"])(
       await sleep(5000);
       await node.connect(SERVER);
       await write;
-      expect(await node.superseded()).toEqual([]);
+      expect(await node.listSetAside()).toEqual([]);
     }),
 );
 
@@ -247,7 +247,7 @@ it.for([
     const ann = await site.open("ann");
     await site.rest();
     expect(rowsOf(ann)).toEqual(isForbidden ? [] : ["p.kept"]);
-    const listed = (await ann.node.superseded()).flatMap((state) => setAsideWrites(CARDS, state));
+    const listed = (await ann.node.listSetAside()).flatMap((state) => setAsideWrites(CARDS, state));
     expect(listed.map(({ keys }) => keys)).toEqual([[["p", "refused"]]]);
   }),
 );
@@ -267,7 +267,7 @@ it("rejects an unsent write to a restored group that has nothing in common with 
     await renew(site, Date.now() - 20_000);
     await node.connect(SERVER);
     expect(await outcome).toBe("FORBIDDEN");
-    expect(await node.superseded()).toHaveLength(1);
+    expect(await node.listSetAside()).toHaveLength(1);
   }));
 
 it.for(["restarts", "creates it again"].flatMap((server) => [[], ["unsent"]].map((unsent) => ({ server, unsent }))))(
@@ -287,7 +287,7 @@ it.for(["restarts", "creates it again"].flatMap((server) => [[], ["unsent"]].map
       const ann = await site.open("ann");
       await site.rest();
       expect(rowsOf(ann)).toEqual([]);
-      expect(await ann.node.superseded()).toHaveLength(unsent.length);
+      expect(await ann.node.listSetAside()).toHaveLength(unsent.length);
     }),
 );
 
@@ -315,7 +315,7 @@ it.for(["restored", "created again"].flatMap((how) => [true, false].map((isOpen)
       expect(await site.rest()).toBe(true);
       expect(site.server.cards.get(["p", "mine"])?.n).toBe(1);
       expect(rowsOf(site.server)).toContain("p.theirs");
-      expect(await node.superseded()).toEqual([]);
+      expect(await node.listSetAside()).toEqual([]);
     }),
 );
 
@@ -337,6 +337,6 @@ it.for([false, true])(
       await guest.close();
       const { node } = await site.open("ann");
       expect(await site.rest(10_000)).toBe(true);
-      expect((await node.superseded()).map(({ id }) => id)).toEqual([page]);
+      expect((await node.listSetAside()).map(({ id }) => id)).toEqual([page]);
     }),
 );

@@ -92,7 +92,7 @@ it.for(["good", "bad"])(
         "draft 0": text(298),
         "draft 1": text(299),
       });
-      expect((await node.superseded()).flatMap(({ writes }) => writes)).toHaveLength(title === "good" ? 0 : 2);
+      expect((await node.listSetAside()).flatMap(({ writes }) => writes)).toHaveLength(title === "good" ? 0 : 2);
     }),
 );
 
@@ -114,7 +114,7 @@ it.for(["oldest", "newest"])(
         await site.rest();
       }
       const { node } = await site.open("ann");
-      const states = await node.superseded();
+      const states = await node.listSetAside();
       expect(states.map(({ type, bytes }) => `${type} ${bytes < 2000}`)).toEqual([
         "rowmap false",
         "rowmap true",
@@ -123,16 +123,16 @@ it.for(["oldest", "newest"])(
       ]);
       for (const state of first === "oldest" ? states : states.toReversed()) {
         const { id, epoch, serial } = state;
-        const { value } = (await node.readSuperseded(id, epoch, serial)) ?? {};
+        const { value } = (await node.readSetAside(id, epoch, serial)) ?? {};
         const expected = rows.map(({ title }, index) => (index === states.indexOf(state) + 1 ? "bad" : title));
         expect(
           Object.values(value as typeof rows)
             .map(({ title }) => title)
             .sort(),
         ).toEqual(expected.sort());
-        await node.removeSuperseded(id, epoch, serial);
+        await node.removeSetAside(id, epoch, serial);
       }
-      expect(await node.superseded()).toEqual([]);
+      expect(await node.listSetAside()).toEqual([]);
       const ofBase = site.disks
         .get("ann")
         ?.history.flatMap(({ ops }) => ops)
@@ -154,7 +154,7 @@ it("a refused write keeps a client from being erased until its field is correcte
     }
     cards.update(["home", "a"], { title: "two" });
     await site.rest();
-    expect((await node.superseded()).flatMap(({ writes }) => writes)).toMatchObject([
+    expect((await node.listSetAside()).flatMap(({ writes }) => writes)).toMatchObject([
       { isCorrected: true },
       { isCorrected: true },
     ]);
@@ -174,10 +174,10 @@ it("a refused keystroke costs about its own size among short rows of several vis
       cards.update(["home", `${at}.0`], { title: "bad" });
       await site.rest();
     }
-    const [, ...later] = await node.superseded();
+    const [, ...later] = await node.listSetAside();
     expect(later.map(({ bytes }) => bytes < 500)).toEqual(Array(11).fill(true));
     for (const [index, { id, epoch, serial }] of later.entries()) {
-      const rows = Object.entries((await node.readSuperseded(id, epoch, serial))?.value as object);
+      const rows = Object.entries((await node.readSetAside(id, epoch, serial))?.value as object);
       const refused = rows.filter((row) => JSON.stringify(row).includes("bad"));
       expect([rows.length, JSON.stringify(refused)]).toEqual([500, expect.stringContaining(`${index + 1}.0`)]);
     }

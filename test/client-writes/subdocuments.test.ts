@@ -187,7 +187,7 @@ test("a late subdocument is set aside without its keys", async () => {
 });
 
 async function setAsideIds(node: Node): Promise<unknown[]> {
-  return (await node.superseded()).map(({ id }) => id);
+  return (await node.listSetAside()).map(({ id }) => id);
 }
 
 test.for(SETUPS)(

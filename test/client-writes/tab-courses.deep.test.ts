@@ -132,7 +132,7 @@ class Course {
   }
 }
 
-/** Returns what is wrong with a write, given how often each of its rows is on the server and in `superseded()`. */
+/** Returns what is wrong with a write, given how often each of its rows is on the server and in `listSetAside()`. */
 function judge({ outcome, isConfirmed }: Write, counted: number[], listed: number[], mayBeLost: boolean): string[] {
   const isRefused = outcome === "FORBIDDEN" || outcome === "WRITE_REFUSED";
   const places = counted.map((count, index) => count + (listed[index] ?? 0));
@@ -158,7 +158,7 @@ it.for([...new Set([...FAILED_CLOSES, ...seeds(8)])])("each write counts once or
     const { tabs, writes, unsaved } = course;
     const rows = rowsOf(site.server);
     const ends = tabs.map((tab) => [statusOf(tab), rowsOf(tab)]);
-    const states = await (tabs[0] as Device).node.superseded();
+    const states = await (tabs[0] as Device).node.listSetAside();
     const aside = states
       .flatMap((state) => state.writes ?? [])
       .flatMap(({ keys }) => keys.map((key) => key.replace("\0", ".")));

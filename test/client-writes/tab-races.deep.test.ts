@@ -84,7 +84,7 @@ function run(course: string, arrival: "before" | "after" | "next leader", isShar
     );
     expect(shown).toEqual(stored);
     const promises = await Promise.all(outcomes);
-    const listed = (await node.superseded()).flatMap(({ writes = [] }) => writes);
+    const listed = (await node.listSetAside()).flatMap(({ writes = [] }) => writes);
     return { stored, promises, listed: listed.length };
   });
 }
@@ -166,7 +166,7 @@ it.for([0, 5, 15, 25])("a tab's promise says whether a write counts that is made
     channels.release();
     const promises = await Promise.all(outcomes);
     expect(promises).toEqual(["y", "z", "late"].map((id) => (site.server.cards.has(["p", id]) ? "yes" : "no")));
-    const listed = (await node.superseded()).flatMap(({ writes = [] }) => writes);
+    const listed = (await node.listSetAside()).flatMap(({ writes = [] }) => writes);
     expect(listed.length).toBe(promises.filter((each) => each === "no").length);
   }),
 );
@@ -223,7 +223,7 @@ it("a tab's write that crosses the deletion of its group is refused and listed",
     await sleep(1000);
     channels.release();
     expect(await outcome).toBe("FORBIDDEN");
-    expect((await node.superseded()).flatMap(({ writes = [] }) => writes)).toHaveLength(1);
+    expect((await node.listSetAside()).flatMap(({ writes = [] }) => writes)).toHaveLength(1);
   }));
 
 it.for(["missed", "heard"])("a new leader does not leave writes open whose group was deleted: %s", (deletion) =>
@@ -247,13 +247,13 @@ it.for(["missed", "heard"])("a new leader does not leave writes open whose group
     await sleep(10);
     await site.server.node.delete(["cards", "p"]);
     await leader.node.connect(SERVER);
-    while ((await leader.node.superseded()).length === 0) await sleep(1);
+    while ((await leader.node.listSetAside()).length === 0) await sleep(1);
     if (deletion === "heard") channels.release();
     else channels.drop();
     await site.close("ann 0");
     await node.connect(SERVER);
     expect(await Promise.all(outcomes)).toEqual(["FORBIDDEN", "FORBIDDEN"]);
-    expect((await node.superseded()).map(({ writes }) => writes?.length)).toEqual([2]);
+    expect((await node.listSetAside()).map(({ writes }) => writes?.length)).toEqual([2]);
   }),
 );
 
@@ -467,7 +467,7 @@ it.for([
     expect(await site.rest()).toBe(true);
     // In one group, the former user's write gives way.
     expect([...senders]).toEqual(board === "p" ? ["bob by bob"] : ["bob by bob", "ann by ann"]);
-    const listed = (await node.superseded()).flatMap(({ writes = [] }) => writes).flatMap(({ keys }) => keys);
+    const listed = (await node.listSetAside()).flatMap(({ writes = [] }) => writes).flatMap(({ keys }) => keys);
     expect(listed.filter((key) => key.includes("ann"))).toHaveLength(board === "p" ? 1 : 0);
   }),
 );
@@ -627,7 +627,7 @@ it.for(["read", "write"])(
       expect(rowsOf(site.server)).toEqual(["p.w", "q.w", "q.x"]);
       expect(await outcome).toBe("FORBIDDEN");
       expect(rowsOf({ cards })).toEqual(["p.w", "q.w", "q.x"]);
-      expect((await node.superseded()).flatMap(({ writes }) => writes)).toHaveLength(1);
+      expect((await node.listSetAside()).flatMap(({ writes }) => writes)).toHaveLength(1);
     }),
 );
 

@@ -141,7 +141,7 @@ it.for(["a move", "a correction", "a deletion"])("sets %s aside with the refused
   else if (next === "a correction") void site.table.update(["q", "x"], { title: "good" });
   else void site.table.delete(["q", "x"]);
   await site.endsWith("p.x=5");
-  const listed = (await site.ann.superseded()).find(({ id }) => String(id) === "cards,q");
+  const listed = (await site.ann.listSetAside()).find(({ id }) => String(id) === "cards,q");
   expect(listed?.writes).toHaveLength(2);
 });
 

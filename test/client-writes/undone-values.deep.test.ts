@@ -116,7 +116,7 @@ it.for(
     expect(await Promise.all(outcomes)).toEqual(["no", counted, counted]);
     expect(await site.rest()).toBe(true);
     expect(await valueOnServer(site, type)).toEqual(before);
-    const listed = (await device.node.superseded()).flatMap(({ writes }) => writes);
+    const listed = (await device.node.listSetAside()).flatMap(({ writes }) => writes);
     expect(listed.length).toBe(counted === "no" ? 3 : 1);
   }),
 );
@@ -170,7 +170,7 @@ it.for(Object.keys(SINGLE))("a device that is restored to the time before an und
     expect(await site.rest()).toBe(true);
     expect(await valueOnServer(site, type)).toEqual(before);
     // A flag has only two values, so the list shows that the step was not sent.
-    const listed = (await node.superseded()).flatMap(({ writes }) => writes);
+    const listed = (await node.listSetAside()).flatMap(({ writes }) => writes);
     expect(listed.length).toBe(2);
   }),
 );
@@ -230,7 +230,7 @@ it.for([false, true])("an undo takes back a put that has only repeated a refused
     expect(site.server.cards.get(["p", "x"])?.title).toBe(isRedone ? "new" : "old");
     expect(site.server.cards.has(["q", "z"])).toBe(isRedone);
     // Two parts each of the refused transaction and, without a redo, of the step and its undo.
-    const listed = (await node.superseded()).flatMap(({ writes = [] }) => writes);
+    const listed = (await node.listSetAside()).flatMap(({ writes = [] }) => writes);
     expect(listed).toHaveLength(isRedone ? 2 : 6);
   }),
 );

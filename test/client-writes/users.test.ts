@@ -156,7 +156,7 @@ it("writes that the server holds as copies do not displace another user's on a r
     const setAside = async (): Promise<number> => {
       const ann = await visit("ann");
       await stayOnline(ann);
-      return (await ann.node.superseded()).length;
+      return (await ann.node.listSetAside()).length;
     };
     expect(await setAside()).toBe(1);
     await site.close("device");

@@ -44,7 +44,7 @@ async function meet(name, startNew, startOld) {
   await until(() => first.count.value() >= 11 && third.count.value() >= 11);
   await sleep(REFUSED_MS);
   const upgraded = [first.count.value(), third.count.value()];
-  const setAside = (await first.node.superseded()).length + (await third.node.superseded()).length;
+  const setAside = (await first.node.listSetAside()).length + (await third.node.listSetAside()).length;
   await Promise.all([first.node.close(), third.node.close()]);
   return { refusals, whileRefused, upgraded, setAside };
 }

@@ -153,7 +153,7 @@ test("a client keeps its write while the library is broken, and delivers it afte
   const daemon = await start(data, ...access, "--http", host);
   const value = async (): Promise<unknown> => (await get(daemon, "groups/notes%2Fann%2Fa/value"))["value"];
   await expect.poll(value, { timeout: 60_000 }).toEqual(NOTE);
-  expect(await client.superseded()).toEqual([]);
+  expect(await client.listSetAside()).toEqual([]);
   expect(await loadedBy(daemon)).toEqual(["yjs"]);
 });
 

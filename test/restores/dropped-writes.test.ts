@@ -24,7 +24,7 @@ test.each(["state", "deletion"] as const)("an awaited write rejects when a resto
   const write = (await near.open("n", gCounter)).mutate((n) => n.increment(), { ...ACK, timeoutMs: 8000 });
   await near.connect("memory:/far");
   await expect(write).rejects.toMatchObject({ code: "GROUP_DELETED", message: expect.stringContaining("restored") });
-  expect(await near.readSuperseded("n", 60_000_001)).toMatchObject({ value: 11 });
+  expect(await near.readSetAside("n", 60_000_001)).toMatchObject({ value: 11 });
 });
 
 test.each(["member", "client"] as const)(
@@ -58,7 +58,7 @@ test("a member keeps nothing of a group that was restored with all its writes, a
   await near.connect("memory:/far");
   await expect.poll(() => near.group("n")?.phase, SOON).toBe("deleted");
   await near.sync();
-  expect(await near.superseded()).toEqual([]);
+  expect(await near.listSetAside()).toEqual([]);
 });
 
 test("a deletion that is restored a second after another restore sets confirmed writes aside", async () => {
@@ -72,7 +72,7 @@ test("a deletion that is restored a second after another restore sets confirmed 
   await stage.peer("member", { storage: await restored(deletion, at + 1000) });
   await near.connect("memory:/far");
   await expect.poll(() => near.group("n")?.phase, SOON).toBe("deleted");
-  expect(await near.readSuperseded("n", 60_000_001)).toMatchObject({ value: 11 });
+  expect(await near.readSetAside("n", 60_000_001)).toMatchObject({ value: 11 });
 });
 
 test("a member sets its state aside when another member passes a restored deletion on", async () => {
@@ -88,5 +88,5 @@ test("a member sets its state aside when another member passes a restored deleti
   await stage.peer("member", { storage: await restored(deletion) });
   await other.connect("memory:/far");
   await expect.poll(() => near.group("n")?.phase, SOON).toBe("deleted");
-  expect(await near.readSuperseded("n", 60_000_001)).toMatchObject({ value: 11 });
+  expect(await near.readSetAside("n", 60_000_001)).toMatchObject({ value: 11 });
 });

@@ -46,8 +46,8 @@ describe.each(["member", "client"] as const)("a %s", (role) => {
     await stage.peer(role, { storage: await restored(backup) });
     const again = await stage.node(role, { types: [] });
     await again.connect("memory:/far");
-    await expect.poll(() => again.superseded(), SOON).toMatchObject([{ id: ["g", "a"], type: map.name }]);
-    expect((await again.readSuperseded(["g", "a"], 1, undefined, map))?.value).toEqual({ k0: 0, wrong: 1, unsent: 1 });
+    await expect.poll(() => again.listSetAside(), SOON).toMatchObject([{ id: ["g", "a"], type: map.name }]);
+    expect((await again.readSetAside(["g", "a"], 1, undefined, map))?.value).toEqual({ k0: 0, wrong: 1, unsent: 1 });
   });
 
   test("stores that a restore has emptied a group", async () => {
@@ -141,6 +141,6 @@ test("a client keeps each state that it sets aside in one epoch", async () => {
     await expect.poll(() => near.group("g"), SOON).toBeUndefined();
     await near.disconnect("far");
   }
-  const states = await Promise.all((await near.superseded()).map(({ serial }) => near.readSuperseded("g", 1, serial)));
+  const states = await Promise.all((await near.listSetAside()).map(({ serial }) => near.readSetAside("g", 1, serial)));
   expect(states.map((state) => state?.value)).toEqual([{ first: 1 }, { second: 1 }, { third: 1 }]);
 });

@@ -36,7 +36,7 @@ describe.each(["client", "tab of a client"] as const)("a new %s", (role) => {
     }
     await Promise.all([connecting, ...writes]);
     await expect.poll(() => [here.value(), there.value()], SOON).toEqual([10 + writes.length, 10 + writes.length]);
-    expect(await near.superseded()).toEqual([]);
+    expect(await near.listSetAside()).toEqual([]);
   });
 
   test.each(["", "a"])("keeps the Y.Doc to which its editor is bound, with the text '%s'", async (typed) => {
@@ -58,7 +58,7 @@ describe.each(["client", "tab of a client"] as const)("a new %s", (role) => {
     await near.connect("memory:/far");
     expect(await outcome).toMatchObject({ code: "FORBIDDEN" });
     await expect.poll(() => here.value(), SOON).toBe(10);
-    expect(await near.readSuperseded("n", 1)).toMatchObject({ value: 1 });
+    expect(await near.readSetAside("n", 1)).toMatchObject({ value: 1 });
   });
 });
 
@@ -90,7 +90,7 @@ test("a new member sets aside what it has confirmed to others, whatever the cloc
   await (await other.open("n", gCounter)).mutate((n) => n.increment(), ACK);
   await other.close();
   await near.connect("memory:/far");
-  await expect.poll(() => near.readSuperseded("n", 1), SOON).toMatchObject({ value: 1 });
+  await expect.poll(() => near.readSetAside("n", 1), SOON).toMatchObject({ value: 1 });
 });
 
 test("a new member sets a document aside, which may be an editor's former copy", async () => {
@@ -99,5 +99,5 @@ test("a new member sets a document aside, which may be an editor's former copy",
   await here.mutate(({ doc }) => doc.getText("body").insert(0, "b"));
   await near.connect("memory:/far");
   await expect.poll(() => here.value(), SOON).toEqual({ body: "a" });
-  expect(await near.readSuperseded("note", 1)).toMatchObject({ value: { body: "b" } });
+  expect(await near.readSetAside("note", 1)).toMatchObject({ value: { body: "b" } });
 });

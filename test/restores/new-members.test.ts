@@ -48,7 +48,7 @@ describe.each(["restored", "recreated", "restored and recreated"])("in a %s grou
     }
     await expect.poll(() => [here.value(), there.value()], SOON).toEqual([42 + writes.length, 42 + writes.length]);
     await Promise.all([connecting, ...writes]);
-    expect(await near.superseded()).toEqual([]);
+    expect(await near.listSetAside()).toEqual([]);
   });
 });
 
@@ -76,7 +76,7 @@ test("a new member sets aside what it wrote before the restore", async () => {
   await here.mutate((n) => n.increment());
   await near.connect("memory:/far");
   await expect.poll(() => here.value(), SOON).toBe(42);
-  await expect.poll(() => near.readSuperseded("n", 1), SOON).toMatchObject({ value: 1 });
+  await expect.poll(() => near.readSetAside("n", 1), SOON).toMatchObject({ value: 1 });
 });
 
 test.each(["before", "after"])(

@@ -24,7 +24,7 @@ test("the oracles of a fleet hold under late commits, lost answers, kills, delet
     "kill",
     "evictions",
     "compactions",
-    "MOVED_ASIDE",
+    "SET_ASIDE",
     "reloads",
     "rollbacks",
   ])

@@ -62,7 +62,7 @@ test("bytes count across routes; a refused write is set aside, and deleting make
   const shared = await bob.open(["m", "shared"], lwwMap());
   for (const letter of "bcd") await shared.mutate((map) => map.set("1", text(letter)), STORED);
   await expect(shared.mutate((map) => map.set("2", text("e")), STORED)).rejects.toThrow("budget of 10000 bytes");
-  expect(await bob.superseded()).toMatchObject([{ writes: [{ keys: ["2"] }] }]);
+  expect(await bob.listSetAside()).toMatchObject([{ writes: [{ keys: ["2"] }] }]);
   expect(await post("bob", "other", "set", ["k", text("f")])).toBe(422);
   await shared.mutate((map) => map.delete("1"), STORED);
   expect(await post("bob", "other", "set", ["k", text("f")])).toBe(200);

@@ -1,6 +1,6 @@
 // The list itself. A device that clears it deletes only what it has seen: one that holds more sets its copy aside.
 import { randomUUID } from "node:crypto";
-import { type Node, type SupersededGroup, lwwMap } from "coppice";
+import { type Node, type SetAsideGroup, lwwMap } from "coppice";
 import type { AttachmentRef } from "coppice/attachments";
 import { type KeyRing, reseal, sealStatus, sealed } from "coppice/sealed";
 import type { Files } from "./files.ts";
@@ -53,8 +53,8 @@ export async function openList(
   const recreate = async (): Promise<void> => (await open()).close();
   list.subscribe(show);
   list.onDelete(() => void recreate().then(show, (error: unknown) => print(String(error))));
-  const copies = async (): Promise<SupersededGroup[]> =>
-    (await node.superseded()).filter(({ id, awaitsKey }) => String(id) === String(LIST_ID) && !awaitsKey);
+  const copies = async (): Promise<SetAsideGroup[]> =>
+    (await node.listSetAside()).filter(({ id, awaitsKey }) => String(id) === String(LIST_ID) && !awaitsKey);
   if ((await copies()).length > 0) print(SET_ASIDE);
   return {
     items,
@@ -78,13 +78,13 @@ export async function openList(
       const found = await copies();
       if (found.length === 0) throw new Error("Nothing is set aside on this device.");
       for (const { id, epoch, serial } of found) {
-        const copy = restores ? await node.readSuperseded(id, epoch, serial, type) : undefined;
+        const copy = restores ? await node.readSetAside(id, epoch, serial, type) : undefined;
         await list.mutate((map) => {
           // Another device may have restored the same items, and changed them since.
           for (const [key, item] of Object.entries((copy?.value ?? {}) as Record<string, Item>))
             if (!map.has(key)) map.set(key, item);
         });
-        await node.removeSuperseded(id, epoch, serial);
+        await node.removeSetAside(id, epoch, serial);
       }
     },
   };

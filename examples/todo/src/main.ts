@@ -45,7 +45,7 @@ async function runDevice(data: string, relay: string | undefined, code: string |
   const { devices, transport } = network;
   const onNotice = (notice: Notice): void => {
     if (notice.code === "DEVICE_REMOVED") adviceAfterRemoval(data).forEach(print);
-    else if (notice.code === "MOVED_ASIDE" && String(notice.group) === String(LIST_ID)) print(SET_ASIDE);
+    else if (notice.code === "SET_ASIDE" && String(notice.group) === String(LIST_ID)) print(SET_ASIDE);
     else if (notice.code === "STORAGE_FAILED") report(notice.message);
   };
   await using node = await createNode({ types, storage: levelStorage(`${data}/node`), transport, onNotice });

@@ -24,7 +24,7 @@ export async function openSharing(
   terminal: Terminal,
 ): Promise<Sharing> {
   const onNotice = ({ code, group, message }: Notice): void => {
-    if (code === "MOVED_ASIDE" && String(group) === String(LIST_ID)) terminal.print(SET_ASIDE);
+    if (code === "SET_ASIDE" && String(group) === String(LIST_ID)) terminal.print(SET_ASIDE);
     else if (code === "STORAGE_FAILED") terminal.report(message);
   };
   const rings = new Map<string, KeyRing>();

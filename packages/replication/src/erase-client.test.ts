@@ -57,7 +57,7 @@ test("a set-aside write prevents erasing until it is removed", async () => {
   await node.connect("memory:/server-clients");
   await expect.poll(stateOf(node)).toMatchObject({ hasUnsent: false, setAside: 1 });
   await expect(eraseClient(node)).rejects.toThrow("set aside");
-  for (const { id, epoch, serial } of await node.superseded()) await node.removeSuperseded(id, epoch, serial);
+  for (const { id, epoch, serial } of await node.listSetAside()) await node.removeSetAside(id, epoch, serial);
   await expect(eraseClient(node)).resolves.toBeUndefined();
 });
 

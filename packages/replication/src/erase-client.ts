@@ -87,7 +87,7 @@ function checkSaved(node: BaseNode): void {
   if (!hasUnsent && setAside === 0) return;
   const reason = hasUnsent
     ? 'the server has not confirmed every write: wait for the status "saved on the server"'
-    : "some writes were set aside: recover or remove the states in node.superseded()";
+    : "some writes were set aside: recover or remove the states in node.listSetAside()";
   throw new ReplicationError(
     "NOT_REPLICATED",
     `nothing was erased, because ${reason}, or pass force: true to discard them`,

@@ -60,7 +60,7 @@ export function isMemoryShort(error: unknown): error is ReplicationError {
 
 /** Without a `reason` from a check, the cause is the access level. */
 export function writeRefused(id: GroupId, reason?: string): ReplicationError {
-  const message = `the server has refused the write to group ${formatGroupId(id)}; see node.superseded()`;
+  const message = `the server has refused the write to group ${formatGroupId(id)}; see node.listSetAside()`;
   return new ReplicationError(reason === undefined ? "FORBIDDEN" : "WRITE_REFUSED", reason ?? message);
 }
 

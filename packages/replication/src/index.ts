@@ -85,7 +85,7 @@ export {
 } from "./transport.ts";
 export type { RefusalCode } from "./clients/common/refusal-reasons.ts";
 export type { SetAsideWrite } from "./clients/rebase/set-aside-writes.ts";
-export type { SupersededContent, SupersededGroup } from "./node/replica/superseded.ts";
+export type { SetAsideContent, SetAsideGroup } from "./node/replica/set-aside.ts";
 export type { WaitOptions } from "./basics/waiting.ts";
 export { Acknowledged } from "./node/replica/acknowledged.ts";
 export type { AckLevel, MutateOptions, Write } from "./node/replica/write.ts";
@@ -96,7 +96,7 @@ export type { NewShare, Share, ShareOptions } from "./clients/access/shares.ts";
 export type { ListGroupsOptions, ListedGroup } from "./roles/member/stored-groups.ts";
 export type { Feed, FeedChange, FeedStatus, FeedSweep, FeedUser, FeedVersion } from "./node/feed.ts";
 export type { DeliverOptions } from "./roles/member/deliver.ts";
-export type { RemoveSupersededOptions } from "./node/remove-superseded.ts";
+export type { RemoveSetAsideOptions } from "./node/remove-set-aside.ts";
 export type { LeaveOptions, LeaveReport } from "./roles/member/leave.ts";
 export type { CaughtUpOptions, CaughtUpProgress } from "./roles/member/caught-up.ts";
 export type { Condition, ConditionKind } from "./roles/member/condition.ts";

@@ -8,7 +8,7 @@ import { type GroupFacts, groupFacts } from "./node/group-facts.ts";
 import type { Role, SaveFacts } from "./node/role.ts";
 import { saveFacts } from "./node/unsent-groups.ts";
 import { invalid } from "./basics/option-checks.ts";
-import type { SupersededGroup } from "./node/replica/superseded.ts";
+import type { SetAsideGroup } from "./node/replica/set-aside.ts";
 import { readSpaceRecords, spaceNodes } from "./extensions/spaces/records.ts";
 import type { TabDriver } from "./roles/tabs/tab-driver.ts";
 
@@ -39,7 +39,7 @@ export interface InspectedGroup {
   readonly bytes: number;
   /** The writes of this node that no server or peer has confirmed. */
   readonly unsent: number;
-  /** The writes in `node.superseded()`, which will not be sent. A state without a list of its writes counts as one. */
+  /** The writes in `node.listSetAside()`, which will not be sent. A state without a list of its writes counts as one. */
   readonly setAside: number;
   /** Null if the group waits for nothing. */
   readonly waitingFor: WaitingFor | null;
@@ -92,7 +92,7 @@ async function inspectOwn(node: BaseNode): Promise<InspectedGroup[]> {
   const role = openRole(node);
   const { core, options, isClient } = role.driver;
   const [superseded, stored] = await readStore(node, role);
-  const states = new Map<string, SupersededGroup[]>();
+  const states = new Map<string, SetAsideGroup[]>();
   for (const state of superseded) {
     const key = encodeGroupId(state.id);
     states.set(key, [...(states.get(key) ?? []), state]);
@@ -132,13 +132,13 @@ async function inspectOwn(node: BaseNode): Promise<InspectedGroup[]> {
 }
 
 /** A blocked leader tab is one of the causes that people look for, and it keeps this call from answering. */
-async function readStore(node: BaseNode, role: Role): Promise<[readonly SupersededGroup[], readonly GroupFacts[]]> {
+async function readStore(node: BaseNode, role: Role): Promise<[readonly SetAsideGroup[], readonly GroupFacts[]]> {
   const message =
     "coppice: inspect is waiting for the leader tab, which may be at a breakpoint or show a dialog, or for its storage";
   // oxlint-disable-next-line no-console -- a person who inspects a node reads the console
   const timer = "link" in role.driver ? setTimeout(() => console.warn(message), SLOW_LEADER_MS) : undefined;
   try {
-    return [await node.superseded(), await factsOf(role)];
+    return [await node.listSetAside(), await factsOf(role)];
   } finally {
     clearTimeout(timer);
   }
@@ -156,11 +156,11 @@ async function factsOf({ driver }: Role): Promise<readonly GroupFacts[]> {
 }
 
 /** Such a copy is removed once the group can be decrypted again. */
-function isReadableCopy({ serial = 0 }: SupersededGroup): boolean {
+function isReadableCopy({ serial = 0 }: SetAsideGroup): boolean {
   return serial >= FIRST_SERIAL && serial < FIRST_UNREAD_SERIAL;
 }
 
-function setAsideReason(states: readonly SupersededGroup[]): string | undefined {
+function setAsideReason(states: readonly SetAsideGroup[]): string | undefined {
   const latest = states.toSorted((a, b) => a.keptAt - b.keptAt).at(-1);
   if (latest === undefined) return undefined;
   if (isReadableCopy(latest)) return "set aside: a copy of what this device could decrypt before the key changed";

@@ -66,7 +66,7 @@ export type {
   ScannedSnapshot,
   StoredGroup,
   GroupNote,
-  SupersededState,
+  SetAsideState,
 } from "./store/storage-types.ts";
 export { BaseGroupStore } from "./store/base-group-store.ts";
 export type { BaseGroupStorage } from "./store/storage-types.ts";

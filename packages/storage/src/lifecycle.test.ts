@@ -18,14 +18,14 @@ const STOPPABLE: Record<string, Call> = {
   listGroups: (storage, options) => collect(storage.listGroups({ journalled: true, ...options })),
   loadGroups: (storage, options) => collect(storage.loadGroups(options)),
   listJournalled: (storage, options) => collect(storage.listJournalled(options)),
-  listSuperseded: (storage, options) => collect(storage.listSuperseded(options)),
+  listSetAside: (storage, options) => collect(storage.listSetAside(options)),
 };
 
 const OPERATIONS: Record<string, Call> = {
   ...STOPPABLE,
   history: (storage) => storage.history("a"),
   row: (storage) => storage.row("a"),
-  removeSuperseded: (storage) => storage.removeSuperseded("a", 1),
+  removeSetAside: (storage) => storage.removeSetAside("a", 1),
   readNode: (storage) => storage.readNode(),
   writeNode: (storage) => storage.writeNode(NODE),
   readSecret: (storage) => storage.readSecret("key"),

@@ -109,11 +109,11 @@ export class Client implements Author {
   async readSetAside(): Promise<void> {
     if (this.session === undefined) return;
     const { node } = this.session;
-    for (const { id, epoch, serial, keptAt } of await node.superseded()) {
+    for (const { id, epoch, serial, keptAt } of await node.listSetAside()) {
       const group = [id].flat().join("/");
       const key = `${group} ${epoch} ${serial} ${keptAt}`;
       if (this.device.setAside.has(key)) continue;
-      const state = await node.readSuperseded(id, epoch, serial);
+      const state = await node.readSetAside(id, epoch, serial);
       if (state !== undefined) this.device.setAside.set(key, { group, value: state.value });
     }
   }

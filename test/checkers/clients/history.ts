@@ -6,7 +6,7 @@ export interface Author {
   readonly name: string;
   readonly device: {
     readonly name: string;
-    /** All states that `node.superseded()` has listed. */
+    /** All states that `node.listSetAside()` has listed. */
     readonly setAside: ReadonlyMap<string, { readonly group: string; readonly value: unknown }>;
   };
   readonly notices: readonly { readonly tick: number; readonly group: string | undefined; readonly message: string }[];

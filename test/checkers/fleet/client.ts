@@ -29,7 +29,7 @@ export class Client {
       credential: await deployment.credential(user),
       onNotice({ code, message }) {
         report.note(`${user} reports ${code}: ${message}`);
-        if (code === "WRITE_REFUSED" || code === "MOVED_ASIDE") report.violation("REFUSED", `${user}: ${message}`);
+        if (code === "WRITE_REFUSED" || code === "SET_ASIDE") report.violation("REFUSED", `${user}: ${message}`);
       },
     });
     const client = new Client(node, report);

@@ -43,6 +43,6 @@ await served.put({ id: "desk" });
 const ann = await now.start({ credential: "ann", transport: network.transport("ann"), heartbeatMs: 50 });
 await ann.connect("memory:/server");
 while (now.saveState(ann).getSnapshot().status !== "saved on the server") await setTimeout(20);
-const reasons = (await ann.superseded()).flatMap(({ writes }) => writes.map(({ reason }) => reason));
+const reasons = (await ann.listSetAside()).flatMap(({ writes }) => writes.map(({ reason }) => reason));
 console.log(JSON.stringify({ rows: [...served.rows()], reasons }));
 await Promise.all([ann.close(), server.close()]);

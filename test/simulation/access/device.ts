@@ -97,7 +97,7 @@ export class Device {
         notice: (code, message, about) => {
           stage.log?.(name, `${code}: ${message}`);
           if (/MALFORMED|CONFLICT|REUSED|DAMAGED/.test(code)) stage.violate("protocol", `${name}: ${code}: ${message}`);
-          if (about?.group === undefined || (code !== "WRITE_REFUSED" && code !== "MOVED_ASIDE")) return;
+          if (about?.group === undefined || (code !== "WRITE_REFUSED" && code !== "SET_ASIDE")) return;
           this.fates.told(encodeGroupId(about.group));
         },
       },

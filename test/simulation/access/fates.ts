@@ -131,7 +131,7 @@ export class Fates {
     }
   }
 
-  /** The client has raised WRITE_REFUSED or MOVED_ASIDE. */
+  /** The client has raised WRITE_REFUSED or SET_ASIDE. */
   told(key: string): void {
     this.#told.add(key);
     for (const fate of this.#of(key)) {

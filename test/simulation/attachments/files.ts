@@ -54,7 +54,7 @@ export async function partsOn(image: SimulatedDisk, prefix: GroupId = PREFIX): P
   for await (const page of store.loadGroups({ prefix }))
     for (const { row, snapshot, records } of page)
       if (records.length > 0 || (snapshot?.vector.size ?? 0) > 0) parts.live.add(String(row.id));
-  for await (const page of store.listSuperseded()) for (const { id } of page) parts.aside.add(String(id));
+  for await (const page of store.listSetAside()) for (const { id } of page) parts.aside.add(String(id));
   return parts;
 }
 

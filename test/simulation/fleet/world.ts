@@ -22,7 +22,7 @@ const SERVERS = 3;
 const BURSTS = 3;
 const ACTIONS_PER_BURST = 40;
 const CALM_MS = 25_000;
-const HARMLESS = new Set(["STORAGE_FAILED", "STORAGE_RECOVERED", "EPOCH_SUPERSEDED", "MOVED_ASIDE"]);
+const HARMLESS = new Set(["STORAGE_FAILED", "STORAGE_RECOVERED", "EPOCH_SUPERSEDED", "SET_ASIDE"]);
 
 interface Server {
   readonly node: Node;
@@ -90,7 +90,7 @@ export class FleetWorld {
     const connection = new Connection(this.#database);
     const onNotice = ({ code, message }: Notice): void => {
       this.#count(code);
-      if (code === "MOVED_ASIDE" && !message.includes("too late")) this.#rejections++;
+      if (code === "SET_ASIDE" && !message.includes("too late")) this.#rejections++;
       if (!HARMLESS.has(code)) this.ledger.violate("notices", `${code}: ${message}`);
     };
     const options: NodeOptions = {

@@ -87,7 +87,7 @@ export class Device {
           stage.log?.(name, `${code}: ${message}`);
           if (!world.forges && /MALFORMED|CONFLICT|REUSED|DAMAGED/.test(code))
             stage.violate("protocol", `${name}: ${message}`);
-          if (about?.group !== undefined && (code === "WRITE_REFUSED" || code === "MOVED_ASIDE"))
+          if (about?.group !== undefined && (code === "WRITE_REFUSED" || code === "SET_ASIDE"))
             this.#excuse(world.keeper.host, encodeGroupId(about.group));
         },
       },

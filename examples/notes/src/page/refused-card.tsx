@@ -1,9 +1,9 @@
 // One piece of refused work, with a preview and downloads.
-import type { SupersededContent } from "coppice";
+import type { SetAsideContent } from "coppice";
 import type { AttachmentRef, Attachments } from "coppice/attachments";
 import { setAsideWrites } from "coppice/collections";
 import { useAttachment, useAttachments } from "coppice/react";
-import { supersededDoc } from "coppice/yjs";
+import { setAsideDoc } from "coppice/yjs";
 import { type ReactNode, useMemo } from "react";
 import { imagesId, notes, shares } from "../model.ts";
 import { Icon } from "./icon.tsx";
@@ -56,8 +56,8 @@ export function RefusedCard({ workspace, item: { note, content, images }, onKeep
   );
 }
 
-function Text({ content }: { content: SupersededContent }): ReactNode {
-  const doc = useMemo(() => supersededDoc(content), [content]);
+function Text({ content }: { content: SetAsideContent }): ReactNode {
+  const doc = useMemo(() => setAsideDoc(content), [content]);
   const { title } = summarize(doc);
   const lines = linesOf(doc.getXmlFragment("body"));
   return (
@@ -70,7 +70,7 @@ function Text({ content }: { content: SupersededContent }): ReactNode {
   );
 }
 
-function Rows({ content }: { content: SupersededContent }): ReactNode {
+function Rows({ content }: { content: SetAsideContent }): ReactNode {
   const writes = [...setAsideWrites(notes, content), ...setAsideWrites(shares, content)];
   const lines = writes.map(
     ({ time, keys, reason }) =>

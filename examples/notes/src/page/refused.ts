@@ -1,7 +1,7 @@
 // The work that the server did not accept: finds it, turns it into a note of the user's own, or discards it.
-import type { BaseNode, SupersededContent, SupersededGroup } from "coppice";
+import type { BaseNode, SetAsideContent, SetAsideGroup } from "coppice";
 import { type AttachmentRef, isAttachmentRef } from "coppice/attachments";
-import { supersededDoc } from "coppice/yjs";
+import { setAsideDoc } from "coppice/yjs";
 import type { XmlElement } from "yjs";
 import { type NoteRef, noteOf } from "../model.ts";
 import { copyImage, openImages } from "./image-files.ts";
@@ -14,17 +14,17 @@ export interface Refused {
   /** Undefined for rows. */
   readonly note: NoteRef | undefined;
   /** The text or the rows. */
-  readonly content?: SupersededContent;
+  readonly content?: SetAsideContent;
   images?: readonly AttachmentRef[];
   /** An image consists of many groups, and each has a state. */
-  readonly states: SupersededGroup[];
+  readonly states: SetAsideGroup[];
 }
 
 export async function findRefused(node: BaseNode): Promise<Refused[]> {
-  const states = await node.superseded();
+  const states = await node.listSetAside();
   const found: Refused[] = [];
   for (const state of states.filter(({ id }) => id[0] !== "images")) {
-    const content = await node.readSuperseded(state.id, state.epoch, state.serial);
+    const content = await node.readSetAside(state.id, state.epoch, state.serial);
     const key = `${String(state.id)} ${state.epoch} ${state.serial}`;
     if (content !== undefined) found.push({ key, note: noteOf(state.id), content, states: [state] });
   }
@@ -50,7 +50,7 @@ export async function discard(
   { note, content, images = [], states }: Refused,
 ): Promise<void> {
   if (note !== undefined) await deleteImages(node, note, images);
-  for (const { id, epoch, serial } of states) await node.removeSuperseded(id, epoch, serial);
+  for (const { id, epoch, serial } of states) await node.removeSetAside(id, epoch, serial);
   if (note !== undefined && content !== undefined) await library.reopen(note);
 }
 
@@ -58,7 +58,7 @@ export async function discard(
 export async function keepAsNote(workspace: Workspace, { note, content, images = [] }: Refused): Promise<void> {
   if (note === undefined || content === undefined) return;
   const { node } = workspace;
-  const doc = supersededDoc(content);
+  const doc = setAsideDoc(content);
   const id = crypto.randomUUID();
   using files = await openImages(node, { owner: workspace.name, id });
   const copied = new Set<string>();
@@ -71,7 +71,7 @@ export async function keepAsNote(workspace: Workspace, { note, content, images =
     if (copy !== undefined && isAttachmentRef(file)) copied.add(file.id);
   }
   await workspace.create(doc, id);
-  await node.removeSuperseded(content.id, content.epoch, content.serial);
+  await node.removeSetAside(content.id, content.epoch, content.serial);
   await workspace.library.reopen(note);
   await deleteImages(
     node,

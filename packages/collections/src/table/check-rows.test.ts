@@ -104,7 +104,7 @@ test("writes that build on a refused insertion are set aside with it", async () 
   await bob.saved();
   expect([...bob.rows.rows()].map(({ id }) => id)).toEqual(["a", "b"]);
   expect([...table.rows()]).toEqual([...bob.rows.rows()]);
-  expect(await bob.node.superseded()).toHaveLength(1);
+  expect(await bob.node.listSetAside()).toHaveLength(1);
 });
 
 test("a later write that corrects a refused insertion inserts the row", async () => {
@@ -157,7 +157,7 @@ test("many refusals of an offline client cost one rebase", async () => {
   await bob.link();
   await bob.saved();
   expect([table.get("a")?.price, table.size, bob.rows.size]).toEqual([10, 21, 21]);
-  expect(await bob.node.superseded()).toHaveLength(1);
+  expect(await bob.node.listSetAside()).toHaveLength(1);
 });
 
 test("a notice has the distinct reasons of its writes, up to a limit", async () => {
@@ -265,7 +265,7 @@ test("a refused write is listed with the keys of its rows", async () => {
   const { node } = await client("bob");
   const table = await openTable(node, lines);
   await expect(transact(() => table.put({ order: "o1", line: 7 }), STORED)).rejects.toThrow("closed");
-  const states = await node.superseded();
+  const states = await node.listSetAside();
   expect(states.flatMap((state) => setAsideWrites(lines, state))).toMatchObject([
     { keys: [["o1", 7]], reason: "the order is closed" },
   ]);

@@ -45,5 +45,5 @@ it.for([
   await expect.poll(() => saveState(ann).getSnapshot().status).toBe("saved on the server");
   for (const node of [server, ann])
     expect(Array.from((await openTable(node, cards)).rows(), ({ board }) => board)).toEqual(boards);
-  expect(await ann.superseded()).toHaveLength(setAside);
+  expect(await ann.listSetAside()).toHaveLength(setAside);
 });

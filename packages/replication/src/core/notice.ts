@@ -46,7 +46,7 @@ export const NOTICE_CODES: readonly string[] = [
   "MEMBER_MISSING",
   "MEMBER_REMOVED",
   "MEMORY_SHORT",
-  "MOVED_ASIDE",
+  "SET_ASIDE",
   "NOT_ADMITTED",
   "NOT_EXPIRING",
   "NOT_REPLICATED",

@@ -11,7 +11,7 @@ interface Listeners {
 
 /** These say that a write was dropped, is not stored, shown or expired, or does not leave this node or reach a sink. */
 const OF_WRITES =
-  /^(WRITE_REFUSED|MOVED_ASIDE|EDITS_NOT_SAVED|NOT_EXPIRING|NOT_REPLICATED|STORAGE_DAMAGED|STORAGE_FAILED|STORAGE_MISSING|NO_KEY|DEVICE_REMOVED|ACCESS_UNAVAILABLE|CREDENTIAL_|FEED_)/;
+  /^(WRITE_REFUSED|SET_ASIDE|EDITS_NOT_SAVED|NOT_EXPIRING|NOT_REPLICATED|STORAGE_DAMAGED|STORAGE_FAILED|STORAGE_MISSING|NO_KEY|DEVICE_REMOVED|ACCESS_UNAVAILABLE|CREDENTIAL_|FEED_)/;
 
 /** The option `onNotice`. By default it prints the notices that explain a missing write, unless a logger gets them. */
 export function noticeListener({ onNotice, logger, access, credential }: Listeners): (notice: Notice) => void {

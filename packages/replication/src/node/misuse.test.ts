@@ -192,9 +192,9 @@ describe("a node", () => {
     const closed = { code: "CLOSED" };
     for (const use of [
       node.recover(),
-      node.superseded(),
-      node.readSuperseded("x", 1),
-      node.removeSuperseded("x", 1),
+      node.listSetAside(),
+      node.readSetAside("x", 1),
+      node.removeSetAside("x", 1),
       node.snapshot(),
     ]) {
       await expect(use).rejects.toMatchObject(closed);

@@ -86,7 +86,7 @@ test.each(OLD)("a client of %s is refused, and its write arrives after its upgra
   const ann = await app.client("ann", { transport }, []);
   await write(ann, "ann");
   await Promise.all([ann.connect("memory:/server-clients"), clock.advance(3000)]);
-  expect([refusals(app), server.group(NOTE), await ann.superseded()]).toEqual([[REMEDY], undefined, []]);
+  expect([refusals(app), server.group(NOTE), await ann.listSetAside()]).toEqual([[REMEDY], undefined, []]);
   upgrade();
   app.network.reset("ann", "server-clients");
   await expect.poll(() => clock.advance(1000).then(() => server.group(NOTE)?.events)).toBe(1);

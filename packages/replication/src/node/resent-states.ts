@@ -1,8 +1,8 @@
 // A document keeps showing edits that were set aside for lack of write access, and sends them when that returns.
 import { type VersionVector, rebaserOf } from "@coppice/crdt";
 import type { Group } from "../core/directory/group.ts";
-import { describe, keptStates } from "./replica/superseded.ts";
-import { type RemovalEnvironment, removeSuperseded } from "./remove-superseded.ts";
+import { describe, keptStates } from "./replica/set-aside.ts";
+import { type RemovalEnvironment, removeSetAside } from "./remove-set-aside.ts";
 
 /** Removes the states whose edits are all in stored events again. An application that restored one would double its text. */
 export async function removeResent(driver: RemovalEnvironment, group: Group, held: VersionVector): Promise<void> {
@@ -13,7 +13,7 @@ export async function removeResent(driver: RemovalEnvironment, group: Group, hel
     const { id, epoch, serial } = describe(state);
     // The content alone does not tell: a value that was too large is deleted from the document, which so seems to include it.
     if (held.includes(state.vector) && engine && rebaserOf(engine.type)?.includes?.(engine, state))
-      await removeSuperseded(driver, id, epoch, serial);
+      await removeSetAside(driver, id, epoch, serial);
   }
   driver.tellTick();
 }

@@ -27,8 +27,8 @@ export interface SaveState {
   /** Whether a write may be on this device only. */
   readonly hasUnsent: boolean;
   /**
-   * The number of states in `node.superseded()` with writes that will not be sent. All states of an attachment count as one.
-   * A state counts until `node.removeSuperseded` dismisses it, or all its writes are corrected. It does not affect `hasUnsent`.
+   * The number of states in `node.listSetAside()` with writes that will not be sent. All states of an attachment count as one.
+   * A state counts until `node.removeSetAside` dismisses it, or all its writes are corrected. It does not affect `hasUnsent`.
    */
   readonly setAside: number;
   /** The reason, while the server cannot take an unsent write, as for a document above a budget. Otherwise absent. */

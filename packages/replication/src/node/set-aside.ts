@@ -1,11 +1,11 @@
 // Keeps the list of a node's superseded states in memory, for the save state.
-import { type BaseGroupStorage, type GroupNote, type SupersededState, encodeGroupId } from "@coppice/storage";
+import { type BaseGroupStorage, type GroupNote, type SetAsideState, encodeGroupId } from "@coppice/storage";
 import { decodeJson } from "../basics/bytes.ts";
 import { type StoredWrite, roundPrefix } from "../clients/rebase/set-aside-writes.ts";
 import type { Groups } from "../core/directory/group-directory.ts";
 import { awaitsKey, isCopy } from "./replica/copy-serials.ts";
 
-type StateName = Pick<SupersededState, "id" | "epoch" | "serial">;
+type StateName = Pick<SetAsideState, "id" | "epoch" | "serial">;
 
 export class SetAside {
   readonly #storage: BaseGroupStorage;
@@ -56,7 +56,7 @@ export class SetAside {
   }
 
   async #read(): Promise<void> {
-    for await (const page of this.#storage.listSuperseded()) for (const state of page) this.add(state);
+    for await (const page of this.#storage.listSetAside()) for (const state of page) this.add(state);
     if (this.#states.size === 0) return;
     for await (const page of this.#storage.listNotes?.({ prefix: "a" }) ?? [])
       for (const note of page) this.noted(note);

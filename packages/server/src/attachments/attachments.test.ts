@@ -243,7 +243,7 @@ describe("clients", { tags: "deep" }, () => {
     await expect(ann.files.evict(ref)).rejects.toEqual(code("NOT_REPLICATED"));
     await ann.files.delete(ref);
     await expect.poll(async () => [hub.held(), await states(hub.files)]).toEqual([0, []]);
-    expect([await ann.files.list(), await ann.node.superseded()]).toEqual([[], []]);
+    expect([await ann.files.list(), await ann.node.listSetAside()]).toEqual([[], []]);
     await ann.files.uploaded(await ann.files.put(fileOf(2 * PART)));
   });
 
@@ -256,14 +256,14 @@ describe("clients", { tags: "deep" }, () => {
       const [ann, file] = [await client("ann", { offline: true }), fileOf(PART + 1)];
       const ref = await ann.files.put(file);
       await ann.connect();
-      await expect.poll(async () => (await ann.node.superseded()).length).toBe(4);
+      await expect.poll(async () => (await ann.node.listSetAside()).length).toBe(4);
       await expect(ann.files.uploaded(ref)).rejects.toEqual(code("WRITE_REFUSED"));
       expect([await ann.files.status(ref), await same(ann.files.blob(ref), file)]).toEqual(["refused", true]);
       const [item] = await ann.files.list();
       expect(item).toMatchObject({ ...ref, state: "refused", refusal: "forbidden" });
       await ann.files.delete(item as AttachmentRef);
       await expect(ann.files.put(file)).rejects.toEqual(code("FORBIDDEN"));
-      expect([await ann.node.superseded(), hub.held()]).toEqual([[], 0]);
+      expect([await ann.node.listSetAside(), hub.held()]).toEqual([[], 0]);
     },
   );
 
@@ -304,7 +304,7 @@ describe("clients", { tags: "deep" }, () => {
     const ref = await ann.files.put(fileOf(3 * PART));
     await expect.poll(() => saveState(ann.node).getSnapshot()).toMatchObject({ hasUnsent: false, setAside: 1 });
     await ann.files.delete(ref);
-    expect([await states(ann.files), await ann.node.superseded()]).toEqual([["deleting"], []]);
+    expect([await states(ann.files), await ann.node.listSetAside()]).toEqual([["deleting"], []]);
     await expect.poll(() => states(bob.files)).toEqual(["deleting"]);
     await bob.node.close();
     await client("bob");
@@ -351,7 +351,7 @@ describe("clients", { tags: "deep" }, () => {
     await expect
       .poll(async () => [await states(ann.files), saveState(ann.node).getSnapshot().hasUnsent])
       .toEqual([[], false]);
-    expect([hub.held(), await hub.files.list(), await ann.node.superseded()]).toEqual([0, [], []]);
+    expect([hub.held(), await hub.files.list(), await ann.node.listSetAside()]).toEqual([0, [], []]);
   });
 
   test("an encrypted file stays readable after a rotation, and needs its key", async () => {
@@ -456,6 +456,6 @@ describe("members", { tags: "deep" }, () => {
     await phone.node.connect("memory:/desktop");
     await expect.poll(async () => [desktop.held(), await states(desktop.files)]).toEqual([3, ["complete"]]);
     await phone.files.evict(otherRef);
-    expect([phone.held(), await desktop.node.superseded()]).toEqual([0, []]);
+    expect([phone.held(), await desktop.node.listSetAside()]).toEqual([0, []]);
   });
 });

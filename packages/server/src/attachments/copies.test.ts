@@ -99,7 +99,7 @@ test("the deletion of a file raises one notice, and downloads nothing", async ()
   const [phone, ref] = [await member("phone", { replicate: [["notes"]] }), await desktop.files.put(fileOf(4 * PART))];
   await phone.node.connect("memory:/desktop");
   await phone.files.delete(ref);
-  await expect.poll(async () => [desktop.held(), await desktop.node.superseded()]).toEqual([0, []]);
+  await expect.poll(async () => [desktop.held(), await desktop.node.listSetAside()]).toEqual([0, []]);
   expect(notices).toEqual(["EPOCH_SUPERSEDED"]);
   expect(phone.node.peers()[0]?.bytesIn).toBeLessThan(PART);
 });

@@ -245,6 +245,6 @@ async function discardRefused(groups: FileGroups, id: string): Promise<boolean> 
   const own = states.filter((state) => groups.fileOf(state.id) === id);
   const isLast = own.length > 0 && states.every((state) => (groups.fileOf(state.id) ?? id) === id);
   for (const state of isLast ? [...own, ...(await groups.setAside(groups.indexId))] : own)
-    await groups.node.removeSuperseded(state.id, state.epoch, state.serial);
+    await groups.node.removeSetAside(state.id, state.epoch, state.serial);
   return own.length > 0;
 }

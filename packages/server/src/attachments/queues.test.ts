@@ -83,7 +83,7 @@ describe("a long queue", { tags: "deep" }, () => {
     expect([await ann.files.status(ref), await same(ann.files.blob(ref), file)]).toEqual(["saved here", true]);
     await ann.files.delete(ref);
     await expect
-      .poll(async () => [hub.held(), await ann.files.list(), await ann.node.superseded()], PATIENT)
+      .poll(async () => [hub.held(), await ann.files.list(), await ann.node.listSetAside()], PATIENT)
       .toEqual([0, [], []]);
   });
 

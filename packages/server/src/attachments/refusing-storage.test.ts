@@ -85,7 +85,7 @@ const CALLS: Record<string, Call> = {
   mutate: async ({ open }) => await open.mutate((map) => map.set("b", 2)),
   "pin and unpin": ({ node }) => node.pin(PINNED).then(() => node.unpin(PINNED)),
   forget: ({ node }) => node.forget(HERE),
-  superseded: ({ node }) => node.superseded(),
+  superseded: ({ node }) => node.listSetAside(),
   "close of a handle and the node": ({ node, open }) => (open.close(), node.close()),
   openAttachments: ({ node }) => openAttachments(node, PREFIX),
 };

@@ -38,6 +38,6 @@ export async function relistFiles(groups: FileGroups, index: Index, signal: Abor
 
 /** Removes the set-aside parts that a restore has brought back, which would take their space twice and prevent erasing. */
 export async function discardRestored(groups: FileGroups): Promise<void> {
-  for (const state of await groups.node.superseded())
-    if (groups.isRestored(state)) await groups.node.removeSuperseded(state.id, state.epoch, state.serial);
+  for (const state of await groups.node.listSetAside())
+    if (groups.isRestored(state)) await groups.node.removeSetAside(state.id, state.epoch, state.serial);
 }

@@ -132,7 +132,7 @@ it.for(["author", "visitor"])(
       handle.change((draft) => (name === who ? (draft.text = name) : A.splice(draft, ["text"], 5, 0, name)));
     const [theirs, ours] = [author.doc().text, visitor.doc().text];
     await client.connect("memory:/server");
-    await expect.poll(async () => (await client.readSuperseded("essay", 1))?.value).toMatchObject({ text: ours });
+    await expect.poll(async () => (await client.readSetAside("essay", 1))?.value).toMatchObject({ text: ours });
     await expect.poll(() => [shown(), author.doc().text, opened.isWritable]).toEqual([theirs, theirs, true]);
   },
 );

@@ -14,9 +14,9 @@ test("a device's deletion also erases the readable copy that a rotation has left
   await shown.mutate((map) => map.set("text", "private"));
   await phone.deliver();
   await reseal(await laptop.open("notes", sealed(lwwMap<string>(), [createKey(), former])));
-  await expect.poll(() => phone.superseded()).toHaveLength(1);
+  await expect.poll(() => phone.listSetAside()).toHaveLength(1);
   await laptop.delete("notes");
-  await expect.poll(() => phone.superseded()).toEqual([]);
+  await expect.poll(() => phone.listSetAside()).toEqual([]);
 });
 
 /** Two clients, of which the phone lacks the newest key and has a readable copy. */
@@ -28,7 +28,7 @@ async function rotate(keeper: Keeper) {
   await shown.mutate((map) => map.set("text", "private"));
   await keeper.level([phone]);
   await reseal(await laptop.open(ID, sealed(lwwMap<string>(), [createKey(), former])), { ack: { replicas: 1 } });
-  await until(() => phone.superseded()).toMatchObject([{ awaitsKey: true }]);
+  await until(() => phone.listSetAside()).toMatchObject([{ awaitsKey: true }]);
   return { laptop, phone, shown };
 }
 
@@ -42,7 +42,7 @@ test.for([
   const { phone, shown } = devices;
   if (state === "closed") shown.close();
   await devices[author].delete(ID);
-  await until(() => phone.superseded()).toEqual([]);
+  await until(() => phone.listSetAside()).toEqual([]);
   await until(() => saveState(phone).getSnapshot()).toMatchObject({ setAside: 0, hasUnsent: false });
   await eraseClient(phone);
 });
@@ -55,5 +55,5 @@ test("a client keeps its readable copy if the server refuses its deletion", asyn
   keeper.levels.set("phone", "write");
   await keeper.link(phone);
   await until(() => keeper.codes("phone")).toContain("WRITE_REFUSED");
-  await until(() => phone.superseded()).toMatchObject([{ awaitsKey: true }]);
+  await until(() => phone.listSetAside()).toMatchObject([{ awaitsKey: true }]);
 });

@@ -426,8 +426,8 @@ describe("a rotation of a table", () => {
 describe("a checkpoint under an unknown key", () => {
   const copies = async (node: Node): Promise<unknown[]> =>
     Promise.all(
-      (await node.superseded()).map(
-        async ({ serial }) => (await node.readSuperseded(ID, 1, serial, sealed(map, [K1])))?.value,
+      (await node.listSetAside()).map(
+        async ({ serial }) => (await node.readSetAside(ID, 1, serial, sealed(map, [K1])))?.value,
       ),
     );
 
@@ -437,9 +437,9 @@ describe("a checkpoint under an unknown key", () => {
     await (await node.open(ID, sealed(map, [K1]))).mutate((m) => m.set("a", "1"), SENT);
     await reseal(await (await keeper.client("b")).open(ID, sealed(map, [K2, K1])), SENT);
     await keeper.level([node]);
-    const [copy] = await node.superseded();
-    expect(await node.removeSuperseded(ID, 1, copy?.serial, { force: true })).toBe(true);
-    expect(await node.superseded()).toEqual([]);
+    const [copy] = await node.listSetAside();
+    expect(await node.removeSetAside(ID, 1, copy?.serial, { force: true })).toBe(true);
+    expect(await node.listSetAside()).toEqual([]);
   });
 
   it.for(["open", "closed", "restarted", "restarted before its keys"])(
@@ -462,20 +462,20 @@ describe("a checkpoint under an unknown key", () => {
       await reseal(other, SENT);
       await keeper.level([node]);
       expect(await copies(node)).toEqual([other.value()]);
-      expect(await keeper.node.superseded()).toEqual([]);
+      expect(await keeper.node.listSetAside()).toEqual([]);
       const reason = expect.stringMatching(/add the newest key; set aside: a copy of what this device could decrypt/);
       await until(() => inspect(node)).toMatchObject([{ setAside: 0, waitingFor: "key", reason }]);
       expect(saveState(node).getSnapshot().setAside).toBe(0);
-      for (const { id, epoch, serial, awaitsKey } of await node.superseded()) {
-        expect([awaitsKey, await node.removeSuperseded(id, epoch, serial)]).toEqual([true, false]);
-        expect(await node.removeSuperseded(id, epoch)).toBe(false);
+      for (const { id, epoch, serial, awaitsKey } of await node.listSetAside()) {
+        expect([awaitsKey, await node.removeSetAside(id, epoch, serial)]).toEqual([true, false]);
+        expect(await node.removeSetAside(id, epoch)).toBe(false);
       }
       await node.open(ID, sealed(map, [K1]), { allowLocked: true });
       await node.close();
       node = await keeper.member("a", keeper.disk("a"));
       expect(await copies(node)).toEqual([other.value()]);
       await node.open(ID, sealed(map, [K2, K1]));
-      await until(() => node.superseded()).toEqual([]);
+      await until(() => node.listSetAside()).toEqual([]);
       await until(() => inspect(node)).toMatchObject([{ setAside: 0, waitingFor: null, reason: "" }]);
     },
   );
@@ -507,7 +507,7 @@ describe("a checkpoint under an unknown key", () => {
       await other.mutate((m) => m.delete("a"), SENT);
       await ring.add(key);
       await until(() => replica.value()).toEqual({ b: "1", hidden: "b" });
-      await until(() => node.superseded()).toEqual([]);
+      await until(() => node.listSetAside()).toEqual([]);
     },
   );
 
@@ -529,9 +529,9 @@ describe("a checkpoint under an unknown key", () => {
         await keeper.level([node]);
       }
       // Checkpoints without a rotation leave no copy.
-      expect(await node.superseded()).toHaveLength(generation);
+      expect(await node.listSetAside()).toHaveLength(generation);
     }
-    expect(await keeper.node.superseded()).toEqual([]);
+    expect(await keeper.node.listSetAside()).toEqual([]);
     expect(keeper.codes("a").includes("NO_KEY")).toBe(how === "an empty ring");
     await node.close();
     node = await keeper.member("a", keeper.disk("a"));
@@ -540,7 +540,7 @@ describe("a checkpoint under an unknown key", () => {
     expect(replica.value()).toEqual({ a: "0.3" });
     await later.add(...texts);
     await until(() => replica.value()).toEqual({ a: "2.3" });
-    await until(() => node.superseded()).toEqual([]);
+    await until(() => node.listSetAside()).toEqual([]);
   });
 
   it("hides nothing if it arrives while open reads the copies", async () => {
@@ -555,14 +555,14 @@ describe("a checkpoint under an unknown key", () => {
     await node.close();
     const storage = createGroupStore(levelStorage(join(keeper.directory, "a")));
     node = await keeper.member("a", { storage, types: [sealed(map, [K1])] });
-    const list = storage.listSuperseded.bind(storage);
-    vi.spyOn(storage, "listSuperseded").mockImplementationOnce(async function* (options) {
+    const list = storage.listSetAside.bind(storage);
+    vi.spyOn(storage, "listSetAside").mockImplementationOnce(async function* (options) {
       yield* list(options);
       await reseal(other, SENT);
       await keeper.level([node]);
     });
     expect((await node.open(ID, sealed(map, [K1]))).value()).toEqual({ a: "1", own: "1" });
-    expect(await node.superseded()).toHaveLength(2);
+    expect(await node.listSetAside()).toHaveLength(2);
   });
 
   it("leaves no copy if the ring has got the key since the group was closed", async () => {
@@ -573,7 +573,7 @@ describe("a checkpoint under an unknown key", () => {
     replica.close();
     await reseal(await (await keeper.client("b")).open(ID, sealed(map, await ringOf(K1, await ring.rotate()))), SENT);
     await keeper.level([node]);
-    expect(await node.superseded()).toEqual([]);
+    expect(await node.listSetAside()).toEqual([]);
   });
 });
 

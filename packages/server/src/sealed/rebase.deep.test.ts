@@ -67,7 +67,7 @@ describe("a rebase", () => {
     const value = { map: { before: "1", after: "1" }, count: 5 };
     expect([replica.value(), await newcomer(keeper, type)]).toEqual([value, value]);
     expect(await keeper.held()).toMatchObject({ checkpoints: 0, changes: 3 });
-    expect((await a.readSuperseded(ID, 1))?.value).toMatchObject({ map: { refused: BAD } });
+    expect((await a.readSetAside(ID, 1))?.value).toMatchObject({ map: { refused: BAD } });
   });
 
   it("waits, reported as unsent, until the group is opened with its key", async () => {

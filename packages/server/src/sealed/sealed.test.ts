@@ -196,7 +196,7 @@ describe("on one node", () => {
     await keeper.link(a);
     await until(() => keeper.codes("a")).toContain("WRITE_REFUSED");
     expect(replica.value()).toEqual({});
-    const read = async (type?: ReturnType<typeof sealed>) => (await a.readSuperseded(ID, 1, undefined, type))?.value;
+    const read = async (type?: ReturnType<typeof sealed>) => (await a.readSetAside(ID, 1, undefined, type))?.value;
     expect(await read()).toEqual({ refused: "1" });
     replica.close();
     expect([await read(), await read(sealed(map, [K1]))]).toEqual([undefined, { refused: "1" }]);

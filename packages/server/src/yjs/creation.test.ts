@@ -2,9 +2,9 @@
 // @module-tag deep
 import { describe, expect, it } from "vitest";
 import * as Y from "yjs";
-import { type BaseNode, type SupersededContent, saveState } from "../index.ts";
+import { type BaseNode, type SetAsideContent, saveState } from "../index.ts";
 import { createKey, sealed } from "../sealed/index.ts";
-import { supersededDoc, yjsDoc } from "./index.ts";
+import { setAsideDoc, yjsDoc } from "./index.ts";
 import { type Editor, NOTE, Office } from "./office.test-support.ts";
 
 function block(name: string, text: string): Y.XmlElement {
@@ -99,8 +99,8 @@ describe("initial content that was edited offline, in a document that exists", (
     await using office = await Office.start(type);
     const { node, theirs, ours, editors } = await meet(office, anns, bobs, options);
     for (const editor of editors) await shows(editor).toBe(theirs);
-    const state = (await node.readSuperseded(NOTE, 1)) as SupersededContent;
-    expect(pageOf(supersededDoc(state, "type" in options ? type : undefined)).toJSON()).toBe(ours);
+    const state = (await node.readSetAside(NOTE, 1)) as SetAsideContent;
+    expect(pageOf(setAsideDoc(state, "type" in options ? type : undefined)).toJSON()).toBe(ours);
     expect(office.notices).toEqual([expect.stringMatching(/^bob WRITE_REFUSED.*already existed/)]);
   });
 });

@@ -19,4 +19,4 @@ export { type Awareness, type AwarenessChange, type AwarenessState, awareness } 
 export type { DocumentVersionOptions } from "../schema-version.ts";
 export type { ProviderMode } from "./document-link.ts";
 export { type ProviderEvents, type ProviderStatus, YjsProvider, type YjsProviderOptions } from "./provider.ts";
-export { supersededDoc } from "./superseded-doc.ts";
+export { setAsideDoc } from "./set-aside-doc.ts";

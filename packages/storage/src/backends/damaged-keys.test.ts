@@ -56,7 +56,7 @@ async function useAll(): Promise<number[]> {
   await store.open();
   expect(await collect(store.listGroups({ journalled: true }))).not.toHaveLength(0);
   await collect(store.listJournalled());
-  await collect(store.listSuperseded());
+  await collect(store.listSetAside());
   expect(await store.readNode()).toMatchObject({ nodeId: "n" });
   const events = [];
   for (const id of GROUPS) {

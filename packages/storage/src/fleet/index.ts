@@ -1,5 +1,5 @@
 // What the other packages of this project need of a fleet's journal. Pages load none of it.
-export { decodeSuperseded, encodeSuperseded, supersededKey } from "../store/formats/superseded.ts";
+export { decodeSuperseded, encodeSuperseded, supersededKey } from "../store/formats/set-aside.ts";
 export { SUPERSEDED_SPACE } from "../store/formats/store-keys.ts";
 export { type MemoryFleet, memoryFleet } from "./memory-fleet.ts";
 export type * from "./shared-journal.ts";

@@ -36,7 +36,7 @@ import {
   SWEEP_SPACE,
   TAILS_KEY,
 } from "../store/formats/store-keys.ts";
-import { decodeSuperseded } from "../store/formats/superseded.ts";
+import { decodeSuperseded } from "../store/formats/set-aside.ts";
 import { nextTurn } from "../waiting.ts";
 import { importMarks } from "../store/import-marks.ts";
 

@@ -24,7 +24,7 @@ import type {
   NodeRecord,
   StoredGroup,
   GroupNote,
-  SupersededState,
+  SetAsideState,
 } from "./storage-types.ts";
 import { durabilityOf, type GroupStoreOptions } from "./group-store-options.ts";
 import { Lifecycle } from "../lifecycle.ts";
@@ -37,7 +37,7 @@ import { StoreEngine } from "./store-engine.ts";
 import { BULK_SPACES, moveAside, recordKey, SLOTS, SUPERSEDED_SPACE, SWEEP_SPACE } from "./formats/store-keys.ts";
 import { recordHasJournalTail, storedGroup } from "./load-group.ts";
 import { decodeNote, noteKey } from "./formats/group-note.ts";
-import { decodeSuperseded, supersededKey } from "./formats/superseded.ts";
+import { decodeSuperseded, supersededKey } from "./formats/set-aside.ts";
 import { currentJournalEnd } from "./journals/journal-end.ts";
 import { LogEnds } from "./journals/log-ends.ts";
 import { nextTurn } from "../waiting.ts";
@@ -254,9 +254,9 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     }
   }
 
-  async *listSuperseded(
+  async *listSetAside(
     options: { id?: GroupId; signal?: AbortSignal } = {},
-  ): AsyncGenerator<readonly SupersededState[]> {
+  ): AsyncGenerator<readonly SetAsideState[]> {
     this.checkOpen();
     const { id, signal } = options;
     const prefix = SUPERSEDED_SPACE + (id === undefined ? "" : encodeGroupId(id));
@@ -273,7 +273,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
       yield page.flatMap(({ key, value }) => orDamaged(() => decodeNote(value, key)) ?? []);
   }
 
-  async removeSuperseded(id: GroupId, epoch: number, serial?: number): Promise<boolean> {
+  async removeSetAside(id: GroupId, epoch: number, serial?: number): Promise<boolean> {
     this.checkOpen();
     const key = supersededKey(encodeGroupId(id), epoch, serial);
     const value = await this.engine.get(key);

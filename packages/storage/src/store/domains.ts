@@ -18,7 +18,7 @@ import type {
   ScannedSnapshot,
   StoredGroup,
   GroupNote,
-  SupersededState,
+  SetAsideState,
 } from "./storage-types.ts";
 import { checkStoreOptions, durabilityOf, type GroupStoreOptions } from "./group-store-options.ts";
 import { createGroupStore } from "./group-store.ts";
@@ -334,14 +334,14 @@ export class Domains implements GroupStorage {
     }
   }
 
-  async *listSuperseded(
+  async *listSetAside(
     options: { id?: GroupId; signal?: AbortSignal } = {},
-  ): AsyncGenerator<readonly SupersededState[]> {
-    checkOptions("listSuperseded", options, ["id", "signal"]);
+  ): AsyncGenerator<readonly SetAsideState[]> {
+    checkOptions("listSetAside", options, ["id", "signal"]);
     this.#checkOpen();
     for (const { adapter } of this.#configsOf(options.id)) {
       const store = await this.#route(this.#configOf(adapter));
-      yield* this.#own(adapter, store.listSuperseded(options), ({ id }) => id);
+      yield* this.#own(adapter, store.listSetAside(options), ({ id }) => id);
     }
   }
 
@@ -354,8 +354,8 @@ export class Domains implements GroupStorage {
     }
   }
 
-  async removeSuperseded(id: GroupId, epoch: number, serial?: number): Promise<boolean> {
-    return await (await this.#storeOf(id)).removeSuperseded(id, epoch, serial);
+  async removeSetAside(id: GroupId, epoch: number, serial?: number): Promise<boolean> {
+    return await (await this.#storeOf(id)).removeSetAside(id, epoch, serial);
   }
 
   async readReceipt(id: GroupId, name: string): Promise<Uint8Array | undefined> {

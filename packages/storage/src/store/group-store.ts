@@ -19,7 +19,7 @@ import type {
   NodeRecord,
   ScannedSnapshot,
   StoredGroup,
-  SupersededState,
+  SetAsideState,
 } from "./storage-types.ts";
 import { checkStoreOptions, type GroupStoreOptions } from "./group-store-options.ts";
 import { type Found, settled, tombstone, wholeGroup } from "./load-group.ts";
@@ -99,11 +99,11 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
     yield* super.listGroups(options);
   }
 
-  override async *listSuperseded(
-    options: Parameters<GroupStorage["listSuperseded"]>[0] = {},
-  ): AsyncGenerator<readonly SupersededState[]> {
-    checkOptions("listSuperseded", options, ["id", "signal"]);
-    yield* super.listSuperseded(options);
+  override async *listSetAside(
+    options: Parameters<GroupStorage["listSetAside"]>[0] = {},
+  ): AsyncGenerator<readonly SetAsideState[]> {
+    checkOptions("listSetAside", options, ["id", "signal"]);
+    yield* super.listSetAside(options);
   }
 
   override async commit(commit: GroupCommit, options: { sync?: boolean; signal?: AbortSignal } = {}): Promise<void> {

@@ -8,7 +8,7 @@ import type { GroupCommit, GroupMeta, GroupSnapshot, JournalEnd, JournalRecord }
 import { type PackedBody, packBody } from "./formats/packed-body.ts";
 import { type PackedParts, packParts, UNDIVIDED_BYTES_MAX } from "./parts/snapshot-parts.ts";
 import { encodeNote } from "./formats/group-note.ts";
-import { encodeSuperseded } from "./formats/superseded.ts";
+import { encodeSuperseded } from "./formats/set-aside.ts";
 
 // Objects are spelled out here: a spread costs several times as much as a field, and there are very many of them.
 

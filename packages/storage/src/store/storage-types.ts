@@ -120,8 +120,8 @@ export interface GroupCommit {
   readonly repaired?: readonly GroupId[];
   /** Groups whose earlier commits a commit with `sync` also puts on stable storage, whichever backend has them. */
   readonly synced?: readonly GroupId[];
-  /** States to move aside before their epoch is superseded; see {@link SupersededState}. */
-  readonly superseded?: readonly (GroupSnapshot & Pick<SupersededState, "serial">)[];
+  /** States to move aside before their epoch is superseded; see {@link SetAsideState}. */
+  readonly superseded?: readonly (GroupSnapshot & Pick<SetAsideState, "serial">)[];
   /** Groups to remove without a trace, before all else: a peer, or this same commit, may bring them again. */
   readonly forgotten?: readonly GroupId[];
   /** Deletions: `epoch` is even. What is stored of lower epochs is removed, the row stays as a tombstone. */
@@ -146,7 +146,7 @@ export interface GroupNote {
 }
 
 /** The state of a group's former epoch, kept when another took its place, because it held writes found nowhere else. */
-export interface SupersededState extends Pick<GroupMeta, "id" | "type" | "epoch" | "vector" | "time"> {
+export interface SetAsideState extends Pick<GroupMeta, "id" | "type" | "epoch" | "vector" | "time"> {
   /** Distinguishes the states with refused writes in one epoch; later ones have higher numbers. */
   readonly serial?: number;
   /** When it was moved aside, in Unix milliseconds. */
@@ -284,11 +284,11 @@ export interface GroupStorage extends AsyncDisposable {
   /** Pages of ids of groups that have journal records beyond their newest snapshot. */
   listJournalled(options?: { signal?: AbortSignal }): AsyncIterable<readonly GroupId[]>;
   /** Superseded states that were kept, of one group or of all; damaged ones stay where they are, and are left out. */
-  listSuperseded(options?: { id?: GroupId; signal?: AbortSignal }): AsyncIterable<readonly SupersededState[]>;
+  listSetAside(options?: { id?: GroupId; signal?: AbortSignal }): AsyncIterable<readonly SetAsideState[]>;
   /** The notes of a group whose name has a prefix; without `id`, those of all groups, by the first letter. Damaged ones are left out. */
   listNotes?(options: { readonly prefix: string; readonly id?: GroupId }): AsyncIterable<readonly GroupNote[]>;
   /** Permanently removes a superseded state, and resolves to whether it existed. */
-  removeSuperseded(id: GroupId, epoch: number, serial?: number): Promise<boolean>;
+  removeSetAside(id: GroupId, epoch: number, serial?: number): Promise<boolean>;
   /** The body of a receipt that has not expired. Fails with `CORRUPT`. Absent from a storage that keeps no receipts. */
   readReceipt?(id: GroupId, name: string): Promise<Uint8Array | undefined>;
   /** Reads the node record, if there is one. */

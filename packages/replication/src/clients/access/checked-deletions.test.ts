@@ -23,5 +23,5 @@ test.each([
   await expect.poll(() => b.group(["m"])?.phase, { interval: 2 }).toBe("deleted");
   await a.connect("memory:/b");
   await expect.poll(() => a.group(["m"])?.phase, { interval: 2 }).toBe("deleted");
-  expect([(await a.superseded()).length, (await b.superseded()).length]).toEqual([Number(isBehind), 0]);
+  expect([(await a.listSetAside()).length, (await b.listSetAside()).length]).toEqual([Number(isBehind), 0]);
 });

@@ -187,7 +187,7 @@ test("a check on a document is a configuration error", async () => {
   await (await server.open(["t", 1], text)).mutate(({ doc }) => doc.getText("body").insert(0, "a"));
   await (await ann.open(["t", 1], text)).mutate(({ doc }) => doc.getText("body").insert(0, "b"));
   await expect.poll(() => app.codes(), SOON).toEqual(expect.arrayContaining(["CHECK_FAILED", "NOT_REPLICATED"]));
-  expect(await ann.superseded()).toEqual([]);
+  expect(await ann.listSetAside()).toEqual([]);
 });
 
 test("a server without the code of a checked type refuses the deletion of its group", async () => {

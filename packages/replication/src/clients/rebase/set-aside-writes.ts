@@ -3,7 +3,7 @@
  * round is a note of its own, named `aEPOCH.STATE.ROUND` with the serials of the state and of the round.
  */
 import { type AnyCrdtType, type Stamp, actorNode, rebaserOf, toBase64, unixMs } from "@coppice/crdt";
-import type { GroupNote, SupersededState } from "@coppice/storage";
+import type { GroupNote, SetAsideState } from "@coppice/storage";
 import { encodeJson } from "../../basics/bytes.ts";
 import type { RunEvent } from "../../core/events/run-parts.ts";
 import { writeNumber } from "../common/write-ids.ts";
@@ -15,7 +15,7 @@ export interface SetAsideWrite {
   readonly id: string;
   /** When it was made, in Unix milliseconds. */
   readonly time: number;
-  /** The top-level keys of the value that it has changed. Empty for a type without keys. For an encrypted group, only `readSuperseded` has them. */
+  /** The top-level keys of the value that it has changed. Empty for a type without keys. For an encrypted group, only `readSetAside` has them. */
   readonly keys: readonly string[];
   /** The reason that a check has given, or another cause. */
   readonly reason: string;
@@ -44,7 +44,7 @@ export function openWrite({ box, ...write }: StoredWrite, type: AnyCrdtType | un
   return { ...write, keys, code: codeOfReason(write.reason) ?? "check" };
 }
 
-type StateName = Pick<SupersededState, "id" | "epoch" | "serial">;
+type StateName = Pick<SetAsideState, "id" | "epoch" | "serial">;
 
 export function roundPrefix({ epoch, serial = 0 }: StateName): string {
   return `a${epoch}.${serial}.`;

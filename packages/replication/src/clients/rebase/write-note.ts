@@ -75,7 +75,7 @@ interface History {
 
 /** An omitted write is not sent from now on. */
 interface Omission {
-  /** `aside`: the write fails, and `node.superseded()` lists it. `void`: the result is the same without it. */
+  /** `aside`: the write fails, and `node.listSetAside()` lists it. `void`: the result is the same without it. */
   readonly omit?: "aside" | "void";
   readonly reason?: string | undefined;
   /** The time of the write, once a replacement has taken it out of the state. */

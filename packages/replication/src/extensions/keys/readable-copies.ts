@@ -1,11 +1,11 @@
 // Sets aside what a device may read of a group when a checkpoint that it cannot decrypt replaces it. The replicated state
 // cannot keep those boxes, since it must be equal on all nodes. The device shows the copy until the key arrives.
 import { type AnyCrdtType, type SealedState, sealedLog, sealedState } from "@coppice/crdt";
-import { type SupersededState, decodeGroupKey, formatGroupId } from "@coppice/storage";
+import { type SetAsideState, decodeGroupKey, formatGroupId } from "@coppice/storage";
 import type { Group } from "../../core/directory/group.ts";
 import { spansRestore } from "../../core/group/restored-epoch.ts";
 import type { Driver } from "../../node/driver.ts";
-import { removeSuperseded } from "../../node/remove-superseded.ts";
+import { removeSetAside } from "../../node/remove-set-aside.ts";
 import { FIRST_SERIAL, FIRST_UNREAD_SERIAL, isCopy } from "../../node/replica/copy-serials.ts";
 
 interface ReadableCopiesEnvironment {
@@ -68,8 +68,8 @@ export class ReadableCopies {
     await driver.setAside.load();
     const present = this.#settledEpoch(key);
     if (present === undefined || !driver.setAside.keys.includes(key)) return;
-    const [id, states] = [decodeGroupKey(key), [] as SupersededState[]];
-    for await (const page of (await driver.committed()).listSuperseded({ id })) states.push(...page);
+    const [id, states] = [decodeGroupKey(key), [] as SetAsideState[]];
+    for await (const page of (await driver.committed()).listSetAside({ id })) states.push(...page);
     driver.core.pipeline.check();
     const spared = new Set(states.filter((state) => !isCopy(state)).map(({ epoch }) => epoch));
     // A client has no record of deletions, and a restore is none.
@@ -77,7 +77,7 @@ export class ReadableCopies {
       driver.serverLink !== undefined && present !== Infinity && spansRestore(epoch, present);
     for (const { epoch, serial } of states)
       if (epoch < present && !spared.has(epoch) && !isRestored(epoch))
-        await removeSuperseded(driver, id, epoch, serial);
+        await removeSetAside(driver, id, epoch, serial);
     driver.tellTick();
   }
 
@@ -129,7 +129,7 @@ export class ReadableCopies {
   /** The copies of a group's present epoch, by serial. */
   async #read({ id, epoch }: Group): Promise<Map<number, Uint8Array>> {
     const copies = new Map<number, Uint8Array>();
-    for await (const page of (await this.#driver.committed()).listSuperseded({ id })) {
+    for await (const page of (await this.#driver.committed()).listSetAside({ id })) {
       for (const { serial = 0, ...copy } of page) {
         if (copy.epoch === epoch && isCopy({ serial })) copies.set(serial, copy.body);
       }
@@ -149,7 +149,7 @@ export class ReadableCopies {
     if (state.checkpoints.length === 0) return;
     for (const [serial, body] of await this.#read(group)) {
       if (!sealedState.supersedes(state, body)) continue;
-      await removeSuperseded(driver, id, epoch, serial);
+      await removeSetAside(driver, id, epoch, serial);
       if (!sealedState.hasLockedCheckpoint(state)) delete state.recalled;
       driver.tellTick();
     }

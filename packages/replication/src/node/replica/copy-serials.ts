@@ -1,5 +1,5 @@
 // Tells the readable copies of encrypted groups from the other states that are set aside; see `extensions/keys/readable-copies.ts`.
-import { type SupersededState, encodeGroupId } from "@coppice/storage";
+import { type SetAsideState, encodeGroupId } from "@coppice/storage";
 import type { Groups } from "../../core/directory/group-directory.ts";
 
 /** The serials of copies are from this up to its double. Other states have a count, 32 bits of a digest, or a date. */
@@ -7,7 +7,7 @@ export const FIRST_SERIAL: number = 2 ** 33;
 /** From here on, they are of copies that the device has not tried to read, for lack of their type. */
 export const FIRST_UNREAD_SERIAL: number = 1.5 * FIRST_SERIAL;
 
-type StateName = Pick<SupersededState, "id" | "epoch" | "serial">;
+type StateName = Pick<SetAsideState, "id" | "epoch" | "serial">;
 
 export function isCopy({ serial = 0 }: Pick<StateName, "serial">): boolean {
   return Math.floor(serial / FIRST_SERIAL) === 1;

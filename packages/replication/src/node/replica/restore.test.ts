@@ -55,7 +55,7 @@ test.each(["member", "client"])("a %s that writes before the restored state has 
   await counter.mutate((n) => n.increment(1));
   await writer.connect(role === "client" ? "memory:/restored-clients" : "memory:/restored");
   await expect.poll(() => [counter.value(), there.value()], SOON).toEqual([11, 11]);
-  expect(await writer.readSuperseded(["n"], 1)).toMatchObject({ value: 7510 });
+  expect(await writer.readSetAside(["n"], 1)).toMatchObject({ value: 7510 });
 });
 
 test("a restore overrides an earlier one, and a deletion after that, which its node has never seen", async () => {

@@ -281,11 +281,11 @@ describe("own writes", () => {
     await app.stop("ann");
     const again = await app.client("ann", { storage: storage(folder) }, []);
     expect([await read(again, NOTE), await read(server, NOTE)]).toEqual([{ kept: "2" }, { kept: "2" }]);
-    const [first] = await again.superseded();
-    expect((await again.readSuperseded(NOTE, 1, first?.serial))?.value).toEqual({ kept: "1", refused: "1" });
-    expect((await again.readSuperseded(NOTE, 1))?.value).toEqual({ kept: "2", refused: "2" });
-    expect(await again.removeSuperseded(NOTE, 1)).toBe(true);
-    expect(await again.superseded()).toEqual([first]);
+    const [first] = await again.listSetAside();
+    expect((await again.readSetAside(NOTE, 1, first?.serial))?.value).toEqual({ kept: "1", refused: "1" });
+    expect((await again.readSetAside(NOTE, 1))?.value).toEqual({ kept: "2", refused: "2" });
+    expect(await again.removeSetAside(NOTE, 1)).toBe(true);
+    expect(await again.listSetAside()).toEqual([first]);
   });
 
   test("that were moved aside during their commit are not sent when the right is back", { tags: "deep" }, async () => {
@@ -348,8 +348,8 @@ describe("own writes", () => {
     await write(await app.server(), NOTE, "new");
     await expect.poll(() => note.value(), SOON).toEqual({ new: "x" });
     await note.mutate((map) => map.set("a", "x"), TAKEN);
-    expect(app.codes()).toContain("MOVED_ASIDE");
-    expect((await ann.readSuperseded(NOTE, 1))?.value).toMatchObject({ lost: "x" });
+    expect(app.codes()).toContain("SET_ASIDE");
+    expect((await ann.readSetAside(NOTE, 1))?.value).toMatchObject({ lost: "x" });
   });
 
   test("count again once a copy of an epoch that the members have lost is moved aside", { tags: "deep" }, async () => {
@@ -366,8 +366,8 @@ describe("own writes", () => {
     await write(await app.server(), NOTE, "new");
     await expect.poll(() => note.value(), SOON).toEqual({ new: "x" });
     await note.mutate((map) => map.set("a", "x"), TAKEN);
-    expect(app.codes()).toContain("MOVED_ASIDE");
-    expect((await ann.readSuperseded(NOTE, 3))?.value).toEqual({ lost: "x" });
+    expect(app.codes()).toContain("SET_ASIDE");
+    expect((await ann.readSetAside(NOTE, 3))?.value).toEqual({ lost: "x" });
   });
 
   test.each(["before", "after"])(
@@ -403,7 +403,7 @@ describe("own writes", () => {
       await ann.connect("memory:/behind-clients");
       await note.mutate((map) => map.set("last", "x"), TAKEN);
       expect(await read(behind, NOTE)).toEqual({ late: "x", other: "x", own: "x", last: "x" });
-      expect(await ann.superseded()).toEqual([]);
+      expect(await ann.listSetAside()).toEqual([]);
     },
   );
 

@@ -46,7 +46,7 @@ test.for([3, 330])(
 
     ann = await visit(10);
     await expect.poll(() => ids.filter((id) => ann.group(id) !== undefined)).toEqual([kept]);
-    expect([ann.group(kept)?.events, await ann.superseded()]).toEqual([1, []]);
+    expect([ann.group(kept)?.events, await ann.listSetAside()]).toEqual([1, []]);
   },
 );
 

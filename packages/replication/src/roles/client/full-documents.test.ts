@@ -35,7 +35,7 @@ test("an edit that does not fit stays on the device, and so does the deletion th
   const { theirs, ann, own, edit, waits } = await start(app, "old");
   await edit((body) => [body.delete(0, 3), body.insert(0, "x".repeat(20_000))]);
   await waits();
-  expect([own.value().body.length, theirs.value().body, await ann.superseded()]).toEqual([20_000, "old", []]);
+  expect([own.value().body.length, theirs.value().body, await ann.listSetAside()]).toEqual([20_000, "old", []]);
 });
 
 test("later edits are sent once the edit that did not fit is undone, and the editor stays bound", async () => {
@@ -51,7 +51,7 @@ test("later edits are sent once the edit that did not fit is undone, and the edi
   expect(theirs.value().body).toBe("ab");
   body.insert(2, "c");
   await expect.poll(() => theirs.value().body, POLL).toBe("abc");
-  expect(await ann.superseded()).toEqual([]);
+  expect(await ann.listSetAside()).toEqual([]);
 });
 
 test("deleting older content makes room for the edits that wait, also after a restart", async () => {
@@ -63,7 +63,7 @@ test("deleting older content makes room for the edits that wait, also after a re
   const restarted = await open();
   await restarted.edit((body) => body.delete(0, 4500), STORED);
   await expect.poll(() => theirs.value().body, POLL).toBe("o".repeat(4500) + "n".repeat(5000));
-  expect(await restarted.ann.superseded()).toEqual([]);
+  expect(await restarted.ann.listSetAside()).toEqual([]);
 });
 
 test("one edit can replace the whole content, and nobody sees the document empty", async () => {

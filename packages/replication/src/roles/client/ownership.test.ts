@@ -110,7 +110,7 @@ describe("writes before the sign-up", () => {
       expect(saveState(await site.visit({ credential: "ann" })).getSnapshot().hasUnsent).toBe(true);
     const ann = await site.signIn({ credential: "ann" });
     await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
-    expect((await ann.readSuperseded(ID, 1))?.value).toEqual({ offline: "x" });
+    expect((await ann.readSetAside(ID, 1))?.value).toEqual({ offline: "x" });
   });
 
   test("count as unsent and are set aside if a snapshot has replaced their events", async () => {
@@ -132,7 +132,7 @@ describe("writes before the sign-up", () => {
       expect(saveState(await site.visit({ credential: "ann" })).getSnapshot().hasUnsent).toBe(true);
     const ann = await site.signIn({ credential: "ann" });
     await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
-    expect((await ann.readSuperseded(ID, 1))?.value).toEqual({ offline: "x" });
+    expect((await ann.readSetAside(ID, 1))?.value).toEqual({ offline: "x" });
   });
 
   test("arrive from a store that has the random id of an earlier release, with the writes in its snapshot", async () => {

@@ -446,7 +446,7 @@ describe("after a revocation", () => {
       site.network.heal();
       expect(await Promise.all(outcomes)).toEqual(hasUnsent ? ["counts", "FORBIDDEN"] : ["counts"]);
       await expect.poll(stateOf(ann)).toEqual({ ...SAVED, setAside: Number(hasUnsent) });
-      expect((await ann.superseded()).flatMap(({ writes }) => writes)).toHaveLength(Number(hasUnsent));
+      expect((await ann.listSetAside()).flatMap(({ writes }) => writes)).toHaveLength(Number(hasUnsent));
     },
   );
 });

@@ -120,11 +120,11 @@ describe("large writes", () => {
     await expect.poll(stateOf(device)).toEqual({ ...SAVED, setAside: 1 });
     const keys = Object.keys((await server.open(ID, notes)).value());
     expect([keys.length, keys.includes("k50")]).toEqual([99, false]);
-    expect((await device.readSuperseded(ID, 1))?.value).toHaveProperty("k50");
+    expect((await device.readSetAside(ID, 1))?.value).toHaveProperty("k50");
     const restarted = await site.device();
     expect(stateOf(restarted)().setAside).toBe(1);
     await expect(set(restarted, "large", "x".repeat(3000))).rejects.toMatchObject({ code: "LIMIT_EXCEEDED" });
-    await restarted.removeSuperseded(ID, 1);
+    await restarted.removeSetAside(ID, 1);
     expect(stateOf(restarted)()).toMatchObject({ hasUnsent: false, setAside: 0 });
   });
 
@@ -258,7 +258,7 @@ describe("a server that was restored", () => {
       expect(stateOf(device)()).toMatchObject({ status: "offline", hasUnsent: true });
       await device.connect(DOOR);
       await expect.poll(stateOf(device)).toEqual({ ...SAVED, setAside: 1 });
-      expect((await device.readSuperseded(ID, 1))?.value).toEqual({ "only copy": "x" });
+      expect((await device.readSetAside(ID, 1))?.value).toEqual({ "only copy": "x" });
     },
   );
 

@@ -45,15 +45,15 @@ test("the refusals of a backlog share one state, which lists each write", async 
   const reasons = ["lamp is sold out", "lamp is sold out", "sofa is sold out"];
   expect(await Promise.all(writes)).toEqual([reasons[0], "counts", reasons[1], reasons[2], "counts"]);
   expect(there.value()).toEqual({ lamp: 3 });
-  const [state, ...others] = await ann.superseded();
+  const [state, ...others] = await ann.listSetAside();
   expect(others).toEqual([]);
   expect(state?.writes?.map(({ keys, reason }) => `${keys.join()}: ${reason}`).sort()).toEqual(
     reasons.map((reason) => `${reason.slice(0, 4)}: ${reason}`),
   );
   expect(new Set(state?.writes?.map(({ id }) => id)).size).toBe(3);
-  expect((await ann.readSuperseded(["stock"], 1, state?.serial))?.value).toEqual({ lamp: -3, sofa: -1 });
-  expect(await ann.removeSuperseded(["stock"], 1, state?.serial)).toBe(true);
-  expect(await ann.superseded()).toEqual([]);
+  expect((await ann.readSetAside(["stock"], 1, state?.serial))?.value).toEqual({ lamp: -3, sofa: -1 });
+  expect(await ann.removeSetAside(["stock"], 1, state?.serial)).toBe(true);
+  expect(await ann.listSetAside()).toEqual([]);
 });
 
 test("a write that has rejected does not return after a power cut", async () => {
@@ -65,19 +65,19 @@ test("a write that has rejected does not return after a power cut", async () => 
   await ann.connect("memory:/server-clients");
   const again = await app.start("again", [], { types, credential: "ann", storage: (await afterCut).backend() });
   expect((await again.open(["stock"], stock)).value()).toEqual({});
-  expect(await again.superseded()).toHaveLength(1);
+  expect(await again.listSetAside()).toHaveLength(1);
 });
 
 test("removing a state keeps the writes that were added after it was listed", async () => {
   await using app = new Application();
   const { ann, add } = await start(app);
   const [first, second] = [add("lamp", -1), add("lamp", -2)];
-  const listed = first.then(() => ann.superseded());
+  const listed = first.then(() => ann.listSetAside());
   await ann.connect("memory:/server-clients");
   const [state] = await listed;
   await second;
-  expect(await ann.removeSuperseded(["stock"], 1, state?.serial)).toBe(true);
-  const left = (await ann.superseded()).flatMap(({ writes = [] }) => writes);
+  expect(await ann.removeSetAside(["stock"], 1, state?.serial)).toBe(true);
+  const left = (await ann.listSetAside()).flatMap(({ writes = [] }) => writes);
   expect(new Set([...(state?.writes ?? []), ...left].map(({ id }) => id)).size).toBe(2);
   expect((state?.writes?.length ?? 0) + left.length).toBe(2);
 });

@@ -92,7 +92,7 @@ test("an upload does not continue once the user has lost the permission to write
   app.grant("ann", ["a"], "read");
   line.cutAfter = Infinity;
   await dial();
-  await expect.poll(() => client.superseded(), POLL).toHaveLength(1);
+  await expect.poll(() => client.listSetAside(), POLL).toHaveLength(1);
   expect(server.group(["a"])).toBeUndefined();
 });
 

@@ -40,7 +40,7 @@ test.each(["journal", "snapshot"])(
     expect(lab.reported).toEqual(["a ann lamp", "b ann lamp"]);
     await a.snapshot();
     expect((await openStock(await lab.fleetServer("c"))).value()).toEqual({ lamp: 11 });
-    expect(await b.superseded()).toEqual([]);
+    expect(await b.listSetAside()).toEqual([]);
   },
 );
 
@@ -281,7 +281,7 @@ test.each(["the same", "the next"])("the writes of others count once, in %s comm
   await lab.expectAll([ofA, ofB, ofAnn, ofBob, journal], { lamp: 1111 });
   expect(other.value()["desk"]).toBe(1);
   expect(lab.reported.filter((line) => !line.endsWith("ann lamp"))).toEqual(["a bob lamp"]);
-  expect(await a.superseded()).toEqual([]);
+  expect(await a.listSetAside()).toEqual([]);
 });
 
 test("an own write that cannot be rewritten is rejected and kept, and leaves no receipt", async () => {
@@ -309,8 +309,8 @@ test("an own write that cannot be rewritten is rejected and kept, and leaves no 
   await expect(refused).rejects.toMatchObject({ code: "FORBIDDEN" });
   lab.resume();
   expect(await Promise.all(writes)).toEqual(["counts", expect.stringContaining("does not count")]);
-  const [kept] = await b.superseded();
-  expect((await b.readSuperseded(["doc"], 1, kept?.serial))?.value).toMatchObject({ after: "server" });
+  const [kept] = await b.listSetAside();
+  expect((await b.readSetAside(["doc"], 1, kept?.serial))?.value).toMatchObject({ after: "server" });
   const found = await Promise.all(["before", "after"].map((name) => new NodeInternals(b).receipts.find(["doc"], name)));
   expect(found.map((receipt) => receipt?.answer)).toEqual(["before", undefined]);
   await ofA.mutate((map) => map.set("later", "server"));

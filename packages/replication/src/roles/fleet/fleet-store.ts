@@ -5,7 +5,7 @@ import {
   type GroupId,
   type GroupStorage,
   type NodeRecord,
-  type SupersededState,
+  type SetAsideState,
   StorageError,
   encodeGroupId,
   type ImportMarks,
@@ -79,8 +79,8 @@ export class FleetStore implements GroupStorage {
 
   async *listJournalled(): AsyncGenerator<never> {}
 
-  async *listSuperseded({ id, signal }: { id?: GroupId; signal?: AbortSignal } = {}): AsyncGenerator<
-    SupersededState[]
+  async *listSetAside({ id, signal }: { id?: GroupId; signal?: AbortSignal } = {}): AsyncGenerator<
+    SetAsideState[]
   > {
     const prefix = id === undefined ? "" : SUPERSEDED_SPACE + encodeGroupId(id);
     for (let after: string | undefined = ""; after !== undefined;) {
@@ -103,7 +103,7 @@ export class FleetStore implements GroupStorage {
     }
   }
 
-  removeSuperseded(id: GroupId, epoch: number, serial?: number): Promise<boolean> {
+  removeSetAside(id: GroupId, epoch: number, serial?: number): Promise<boolean> {
     return this.journal.removeKept(SUPERSEDED, supersededKey(encodeGroupId(id), epoch, serial));
   }
 

@@ -98,12 +98,12 @@ describe("servers of a fleet", () => {
     await a.delete(ID);
     await add(a, 100);
     await expect(late.mutate((count) => count.increment(10))).rejects.toMatchObject({ code: "GROUP_DELETED" });
-    expect((await a.readSuperseded(ID, 1))?.value).toBe(11);
+    expect((await a.readSetAside(ID, 1))?.value).toBe(11);
     expect([late.value(), await total(a)]).toEqual([100, 100]);
     await b.delete(ID);
     await expect(total(a)).rejects.toMatchObject({ code: "GROUP_DELETED" });
-    expect(await b.superseded()).toHaveLength(1);
-    expect([await b.removeSuperseded(ID, 1), await a.superseded()]).toEqual([true, []]);
+    expect(await b.listSetAside()).toHaveLength(1);
+    expect([await b.removeSetAside(ID, 1), await a.listSetAside()]).toEqual([true, []]);
   });
 
   it("keep the first of two types, and move the other aside", async () => {
@@ -120,7 +120,7 @@ describe("servers of a fleet", () => {
     expect(await repeated).toBeUndefined();
     expect(() => loser.value()).toThrow("open it again");
     await add(b);
-    expect([await total(a), (await a.readSuperseded(ID, 1))?.value]).toEqual([2, { k: "v" }]);
+    expect([await total(a), (await a.readSetAside(ID, 1))?.value]).toEqual([2, { k: "v" }]);
   });
 
   it("acknowledge nothing while the database is away, and count a repeated append once", async () => {

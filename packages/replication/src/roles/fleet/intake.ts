@@ -80,7 +80,7 @@ export class Intake {
     const serial = Math.floor(this.#environment.now()) * 1000 + Math.floor(Math.random() * 1000);
     this.superseded.add({ ...stateToKeep(engine), serial });
     this.#environment.core.pipeline.ticket(true);
-    this.#notice("MOVED_ASIDE", engine.key, `${cause}; its state is set aside`);
+    this.#notice("SET_ASIDE", engine.key, `${cause}; its state is set aside`);
   }
 
   /** Replaces the state of a group by that of a whole read. Open handles continue. */

@@ -68,7 +68,7 @@ test.each([1, 2])("an own write that follows a client's counts after a switchove
   held.open();
   expect(await Promise.all(writes)).toEqual(["counts", "counts", "counts"]);
   await lab.expectAll([ofA, ofAnn, await openStock(await lab.fleetServer("b"))], { lamp: 11, sofa: 1 });
-  expect([fleetOf(a).stats().reloads, await a.superseded()]).toEqual([1, []]);
+  expect([fleetOf(a).stats().reloads, await a.listSetAside()]).toEqual([1, []]);
 });
 
 test("a restore takes back writes, creations and deletions, also where the journal has grown again", async () => {
@@ -89,7 +89,7 @@ test("a restore takes back writes, creations and deletions, also where the journ
   await lab.expectAll([deleted, await openStock(b, ["deleted"])], { old: 1, new: 1 });
   await lab.expectAll([created, await openStock(b, ["new"])], { new: 1 });
   expect([busy.actor, created.actor]).not.toContain(actor);
-  expect(await b.superseded()).toHaveLength(2);
+  expect(await b.listSetAside()).toHaveLength(2);
 });
 
 test("a share link that another server has revoked stays revoked after a restore", async () => {
@@ -275,6 +275,6 @@ test.each(["made offline on a single server", "made offline", "lost in a restore
     ofBob.onDelete(deleted.open);
     await ann.connect("memory:/a-clients");
     await deleted.opened;
-    expect([a.group(STOCK)?.phase, await a.superseded(), await bob.superseded()]).toEqual(["deleted", [], []]);
+    expect([a.group(STOCK)?.phase, await a.listSetAside(), await bob.listSetAside()]).toEqual(["deleted", [], []]);
   },
 );

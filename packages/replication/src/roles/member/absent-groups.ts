@@ -27,7 +27,7 @@ export class AbsentGroups {
     this.#membership = membership;
     if (driver.options.ephemeral !== true) return;
     (driver.noticeWatchers ??= new Set()).add(({ code, group }) => {
-      if (code !== "MOVED_ASIDE" || group === undefined || membership.hasCaughtUp) return;
+      if (code !== "SET_ASIDE" || group === undefined || membership.hasCaughtUp) return;
       const key = encodeGroupId(group);
       if (driver.core.groups.get(key)?.engine?.issued !== undefined) this.#assumed.add(key);
     });

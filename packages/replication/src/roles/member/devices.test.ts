@@ -55,8 +55,8 @@ test.for([
     await expect.poll(() => node.group("list")?.epoch).toBe(recreates ? 3 : 2);
     await grove.converged();
     const isKept = isUnseen && approach === "pairs";
-    expect((await node.readSuperseded("list", 1))?.value).toEqual(isKept ? { title: "1", work: "1" } : undefined);
-    expect(grove.notices.splice(0).filter(({ code }) => code === "MOVED_ASIDE")).toHaveLength(Number(isKept));
+    expect((await node.readSetAside("list", 1))?.value).toEqual(isKept ? { title: "1", work: "1" } : undefined);
+    expect(grove.notices.splice(0).filter(({ code }) => code === "SET_ASIDE")).toHaveLength(Number(isKept));
     await stop(author, name);
   }
 });
@@ -78,7 +78,7 @@ test("the deletion of a document spares the subdocuments that its author never s
   await stop("b");
   await start("c");
   await expect.poll(() => [seen, unseen].map((id) => writer.group(id)?.epoch)).toEqual([2, 2]);
-  expect((await writer.superseded()).map(({ id }) => id)).toEqual([unseen]);
+  expect((await writer.listSetAside()).map(({ id }) => id)).toEqual([unseen]);
 });
 
 test.for(["pairs", "waits"] as const)("a member that %s counts its unsent writes across restarts", async (approach) => {

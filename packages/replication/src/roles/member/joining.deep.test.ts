@@ -79,7 +79,7 @@ test.for([
   await joiner.delete("list");
   await grove.converged();
   await expect(first.open("list", notes)).rejects.toMatchObject({ code: "GROUP_DELETED" });
-  expect(await first.superseded()).toEqual([]);
+  expect(await first.listSetAside()).toEqual([]);
 });
 
 test("a group that the joiner has created again with another type is set aside there", async () => {
@@ -90,7 +90,7 @@ test("a group that the joiner has created again with another type is set aside t
   await (await joiner.open("list", gCounter, { recreate: true })).mutate((counter) => counter.increment(7));
   await joiner.connect("memory:/a");
   await expectEverywhere(grove, ["work"]);
-  expect((await joiner.readSuperseded("list", 3))?.value).toBe(7);
+  expect((await joiner.readSetAside("list", 3))?.value).toBe(7);
 });
 
 test("a deletion of a group that no member has stays", async () => {
@@ -109,7 +109,7 @@ test("of two single servers, the one that dials withdraws", async () => {
   await Promise.all([write(first, "work"), deleteSample(joiner)]);
   await joiner.connect(first.addresses()[0] ?? "");
   await expectEverywhere(grove, ["work"]);
-  expect(await first.superseded()).toEqual([]);
+  expect(await first.listSetAside()).toEqual([]);
 });
 
 test("when two clusters merge, a deletion in one leaves a copy in the other", async () => {
@@ -121,7 +121,7 @@ test("when two clusters merge, a deletion in one leaves a copy in the other", as
   await third.connect("memory:/a");
   await grove.converged();
   const copies = (): Promise<unknown[]> =>
-    Promise.all(grove.nodes().map(async (node) => (await node.readSuperseded("list", 1))?.value));
+    Promise.all(grove.nodes().map(async (node) => (await node.readSetAside("list", 1))?.value));
   await expect.poll(copies).toContainEqual({ work: "1" });
   await expect(first.open("list", notes)).rejects.toMatchObject({ code: "GROUP_DELETED" });
 });
@@ -174,7 +174,7 @@ test.for(["has left", "was removed"])("a device that %s and deletes its copy ret
   phone = await device(grove, "phone", path);
   await phone.devices.join(await laptop.devices.invite());
   await expectEverywhere(grove, ["early", "late"]);
-  expect(await laptop.node.superseded()).toEqual([]);
+  expect(await laptop.node.listSetAside()).toEqual([]);
 });
 
 test("a deletion from outside spares the content of a member that hears of it later, through another", async () => {
@@ -195,7 +195,7 @@ test("a deletion from outside spares the content of a member that hears of it la
   await Promise.all([grove.stop("b"), grove.stop("d")]);
   grove.network.heal();
   await grove.start("b", ["a"], { storage });
-  await expect.poll(async () => (await third.readSuperseded("list", 1))?.value).toEqual({ work: "1" });
+  await expect.poll(async () => (await third.readSetAside("list", 1))?.value).toEqual({ work: "1" });
 });
 
 test("a device remembers when it last heard from another, and counts on it until its removal", async () => {

@@ -21,7 +21,7 @@ import {
 import type { Inquiries } from "../../node/role.ts";
 import { type SignalOptions, checkNames, checkSignal, invalid } from "../../basics/option-checks.ts";
 import { randomSample } from "../../basics/random-sample.ts";
-import { listSuperseded } from "../../node/replica/superseded.ts";
+import { listSetAside } from "../../node/replica/set-aside.ts";
 import type { PeerId } from "../../transport.ts";
 import { type WaitOptions, checkWait } from "../../basics/waiting.ts";
 import { type CaughtUpOptions, caughtUp } from "./caught-up.ts";
@@ -226,7 +226,7 @@ export class Node extends BaseNode {
         contents: (signal) => this.#services.storage.loadGroups(signal === undefined ? {} : { signal }),
         load: (key, signal) => activate(this.#driver, known(this.#driver, decodeGroupKey(key)), signal, false),
         adopt: (page) => this.#services.adopt(page),
-        superseded: (signal) => listSuperseded(this.#driver.storage, signal),
+        setAside: (signal) => listSetAside(this.#driver.storage, signal),
       },
       options,
     );

@@ -47,7 +47,7 @@ function source(
     },
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the rest of a status is of no account here
     status: ({ id, phase }) => ({ id, phase }) as GroupStatus,
-    superseded: async () => [],
+    setAside: async () => [],
     load: async (key) => {
       loaded.push(key);
       if (key === "bad") throw new Error("it cannot be read");

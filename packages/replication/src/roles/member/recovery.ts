@@ -3,7 +3,7 @@ import { nextTurn } from "@coppice/storage/basics";
 import type { GroupView } from "../../core/directory/group.ts";
 import type { OptionNames } from "../../basics/option-checks.ts";
 import type { GroupStatus } from "../../node/replica/group-status.ts";
-import type { SupersededGroup } from "../../node/replica/superseded.ts";
+import type { SetAsideGroup } from "../../node/replica/set-aside.ts";
 
 /** Groups loaded at the same time: the storage reads those of one turn together. */
 const LOADS_AT_ONCE = 256;
@@ -74,8 +74,8 @@ export interface RecoveryReport {
   readonly damage?: readonly Damage[];
   /** Groups whose type this node lacks. */
   readonly unknown: readonly GroupStatus[];
-  /** States of superseded epochs that were moved aside; see `Node.superseded`. */
-  readonly superseded: readonly SupersededGroup[];
+  /** The states that were set aside; see `Node.listSetAside`. */
+  readonly setAside: readonly SetAsideGroup[];
   /** What is stored of each group; with `dryRun` only. */
   readonly stored: readonly StoredContents[];
   /** Events in all groups. */
@@ -94,7 +94,7 @@ export interface RecoveryEnvironment {
   isKnownType(name: string): boolean;
   /** What is stored of all of them. */
   contents(signal: AbortSignal | undefined): AsyncIterable<readonly StoredGroup[]>;
-  superseded(signal: AbortSignal | undefined): Promise<readonly SupersededGroup[]>;
+  setAside(signal: AbortSignal | undefined): Promise<readonly SetAsideGroup[]>;
   /** Loads a group; rejects when it cannot be read. */
   load(key: string, signal: AbortSignal | undefined): Promise<void>;
   /** Takes groups for loaded, as they were read; returns the keys of those that need not be loaded any more. */
@@ -129,9 +129,9 @@ async function recover(source: RecoveryEnvironment, options: RecoverOptions): Pr
   const ranked = await inOrder(source, options);
   const stored = options.dryRun ? await readContents(source, ranked.length, options) : [];
   const loaded = options.dryRun ? new Set<string>() : await loadAll(source, ranked, options);
-  const superseded = await source.superseded(options.signal);
+  const setAside = await source.setAside(options.signal);
   const found = await lookAt(source, ranked, loaded);
-  return { groups: ranked.length, ...found, superseded, stored, durationMs: performance.now() - startedAt };
+  return { groups: ranked.length, ...found, setAside, stored, durationMs: performance.now() - startedAt };
 }
 
 async function inOrder(

@@ -96,8 +96,8 @@ async function compare(node: BaseNode, source: Driver, theirs: Group): Promise<v
   // The same serial each time, so that an interrupted run leaves no second copy.
   if (state !== undefined) driver.core.pipeline.supersede({ ...state, serial: theirs.digest()[0] + 1 });
   await driver.settled();
-  const message = `group ${formatGroupId(theirs.id)}: a former store has ${events} unconfirmed writes; that state is in node.superseded()`;
-  driver.notice("MOVED_ASIDE", message, { group: theirs.id });
+  const message = `group ${formatGroupId(theirs.id)}: a former store has ${events} unconfirmed writes; that state is in node.listSetAside()`;
+  driver.notice("SET_ASIDE", message, { group: theirs.id });
 }
 
 /** A group once the server has brought it up to date; undefined when that does not give it. */

@@ -190,8 +190,8 @@ export class GroupCopy {
 
     if (reset.knowsOutcomes) this.#settle(update, epoch, reset);
     if (!movesAside) return;
-    const message = `group ${formatGroupId(group.id)} was deleted or replaced while this tab wrote to it; that state is in node.superseded()`;
-    this.#driver.notice("MOVED_ASIDE", message, { group: group.id });
+    const message = `group ${formatGroupId(group.id)} was deleted or replaced while this tab wrote to it; that state is in node.listSetAside()`;
+    this.#driver.notice("SET_ASIDE", message, { group: group.id });
   }
 
   /** Describes this copy, and keeps its newest runs from the next commit: the holder accepts none from before a reset. */

@@ -44,10 +44,10 @@ export function tabStorage({ link, canSync, driver, close }: TabStorageEnvironme
       if (canSync && options?.sync === true) await sync();
     },
     load,
-    async *listSuperseded(options) {
+    async *listSetAside(options) {
       yield (await link.call("superseded", [options?.id], options?.signal)).map(unpack);
     },
-    removeSuperseded: (id, epoch, serial) => link.call("removeSuperseded", [id, epoch, serial]),
+    removeSetAside: (id, epoch, serial) => link.call("removeSuperseded", [id, epoch, serial]),
     sync,
     close,
     [Symbol.asyncDispose]: close,

@@ -231,7 +231,7 @@ describe("without a network", () => {
     });
     await Promise.all([new Promise<void>((resolve) => theirs.onDelete(resolve)), a.delete("m")]);
     await expect(b.open("m", map)).rejects.toMatchObject({ name: "ReplicationError", code: "GROUP_DELETED" });
-    expect((await b.readSuperseded("m", 1))?.value).toEqual({ a: 1, late: 2 });
+    expect((await b.readSetAside("m", 1))?.value).toEqual({ a: 1, late: 2 });
     await (await b.open("m", map, { recreate: true })).mutate((m) => m.set("new", 3));
     await expect.poll(() => ours.value()).toEqual({ new: 3 });
   });
@@ -330,7 +330,7 @@ describe("as a client", () => {
     await a.connect("memory:/server");
     await expect.poll(() => [ours.value(), theirs.value()]).toEqual([{ kept: 1 }, { kept: 1 }]);
     expect(b.notices).toContain("WRITE_REFUSED");
-    expect((await b.readSuperseded("m", 1))?.value).toEqual({ kept: 1, refused: 2 });
+    expect((await b.readSetAside("m", 1))?.value).toEqual({ kept: 1, refused: 2 });
     expect(() => theirs.mutate((m) => m.set("k", 3))).toThrow(/may not write/);
     grant("write");
     expect(await new Promise((resolve) => theirs.onAccess(resolve))).toBe("write");
@@ -357,8 +357,8 @@ describe("as a client", () => {
     await a.connect("memory:/new");
     await expect.poll(values).toEqual([{ new: 1 }, { new: 1 }]);
     for (const replica of replicas) await replica.mutate((m) => m.set("k", 2), { ack: { replicas: 1 } });
-    expect(b.notices).toContain("MOVED_ASIDE");
-    expect((await b.readSuperseded(["m", 1], 1))?.value).toMatchObject({ lost: 1 });
+    expect(b.notices).toContain("SET_ASIDE");
+    expect((await b.readSetAside(["m", 1], 1))?.value).toMatchObject({ lost: 1 });
   });
 
   it("tabs that write all through a rebase lose nothing and count nothing twice", async () => {
@@ -410,7 +410,7 @@ describe("as a client", () => {
     await client();
     const follower = await client();
     const warned = new Promise((resolve) => warn.mockImplementation(resolve));
-    vi.spyOn(follower, "superseded").mockReturnValue(warned.then(() => []));
+    vi.spyOn(follower, "listSetAside").mockReturnValue(warned.then(() => []));
     expect(await inspect(follower)).toEqual([]);
     expect(await warned).toContain("waiting for the leader tab");
   });
@@ -439,7 +439,7 @@ describe("as a client", () => {
     grant("read");
     await a.connect("memory:/server");
     await expect.poll(() => saveState(replica).getSnapshot().setAside).toBe(1);
-    await a.removeSuperseded("m", 1);
+    await a.removeSetAside("m", 1);
     await expect.poll(() => saveState(b).getSnapshot().setAside).toBe(0);
   });
 
@@ -541,16 +541,16 @@ describe("a page that was a member, and becomes a client", () => {
       return node;
     };
     const page = await visit();
-    await expect.poll(() => notices).toEqual(["MOVED_ASIDE ahead", "MOVED_ASIDE new"]);
+    await expect.poll(() => notices).toEqual(["SET_ASIDE ahead", "SET_ASIDE new"]);
     await expect.poll(() => server.group("gone")?.phase).toBe("deleted");
-    for (const { id, epoch, serial } of await page.superseded()) {
-      expect((await page.readSuperseded(id, epoch, serial))?.value).toMatchObject({ b: 2 });
+    for (const { id, epoch, serial } of await page.listSetAside()) {
+      expect((await page.readSetAside(id, epoch, serial))?.value).toMatchObject({ b: 2 });
       await (await page.open(id, map)).mutate((m) => m.set("b", 2), { ack: { replicas: 1 } });
-      await page.removeSuperseded(id, epoch, serial);
+      await page.removeSetAside(id, epoch, serial);
     }
     expect((await server.open("ahead", map)).value()).toEqual({ a: 1, b: 2 });
     await page.close();
-    expect(await (await visit()).superseded()).toEqual([]);
+    expect(await (await visit()).listSetAside()).toEqual([]);
   });
 
   it("on the same store says that writes are unsent, until it has linked as a member", async () => {

@@ -23,8 +23,8 @@ const REFUSED: ReadonlyMap<string, string> = new Map([
 const UNDIGESTED: ReadonlySet<string> = new Set([
   "/v1/domains",
   "/v1/groups/:id/presence",
-  "/v1/superseded",
-  "/v1/superseded/state",
+  "/v1/set-aside",
+  "/v1/set-aside/state",
 ]);
 const REFUSALS: ReadonlySet<number> = new Set([400, 403, 404, 409, 410, 412, 422]);
 /** The status of a check's refusal, whose reason can quote any group. */

@@ -18,8 +18,8 @@ const REQUESTS = {
   "another error of a view": ["POST", "/v1/views/forbid", {}],
   "the refusal of a check that reads another group": ["POST", "/v1/groups/checked%2Fa/operations", SET],
   presence: ["GET", "/v1/groups/checked%2Fa/presence"],
-  "the superseded states": ["GET", "/v1/superseded"],
-  "a superseded state": ["GET", "/v1/superseded/state?group=doc&epoch=1"],
+  "the superseded states": ["GET", "/v1/set-aside"],
+  "a superseded state": ["GET", "/v1/set-aside/state?group=doc&epoch=1"],
   "the domains": ["GET", "/v1/domains"],
   "the dashboard's groups": ["GET", "/v1/dashboard/groups"],
   "a list of groups": ["GET", "/v1/groups?prefix=secret/"],
@@ -119,7 +119,7 @@ test.for(CASES)("%s, after a write that follows the request's poll; revoked: %s"
   else [fleet.find, fleet.round] = [(...args) => late(find(...args)), (...args) => late(round(...args))];
   const answer = await b.call(method, path, { token: isChecked ? "ann" : token, body }).catch(() => undefined);
   // Nothing is set aside here, so only the status shows the second poll.
-  const isShown = path.includes("superseded")
+  const isShown = path.includes("set-aside")
     ? answer?.status !== 401
     : JSON.stringify(answer?.body ?? "").includes("secret");
   expect(isShown).toBe(!isRevoked);

@@ -47,7 +47,7 @@ export function keepLosers(
     const state = { ...stateToKeep(engine), ...(side === 0 && { vector, frontier, time, body }), serial: nextSerial() };
     const reason = side === 0 ? SWALLOWS : SWALLOWED;
     states.keep(state, [setAsideWrite(engine.type, last, reason)]);
-    const message = `group ${formatGroupId(id)}: ${reason}; a copy with that text is in node.superseded()`;
-    core.notice("MOVED_ASIDE", message, { group: id });
+    const message = `group ${formatGroupId(id)}: ${reason}; a copy with that text is in node.listSetAside()`;
+    core.notice("SET_ASIDE", message, { group: id });
   }
 }

@@ -92,7 +92,7 @@ function isRefusal({ group, rebase, owes }: Situation, dropped: readonly Omitted
 }
 
 /**
- * Whether the former state has something that the new one lacks. It is then kept for `node.superseded()`.
+ * Whether the former state has something that the new one lacks. It is then kept for `node.listSetAside()`.
  *
  * Example: a server returns from an old backup. A reader has no writes to drop, but its copy may be the last one of the newer rows.
  */

@@ -68,7 +68,7 @@ export class Replacements {
     else if (movesAside) this.#reportKept(group.id);
   }
 
-  /** The dropped writes as `node.superseded()` lists them, each with the most specific reason that is known. */
+  /** The dropped writes as `node.listSetAside()` lists them, each with the most specific reason that is known. */
   #list({ group, rebase, plan }: Situation, { dropped, obstacle }: Ruling): StoredWrite[] {
     const { engine } = group;
     if (engine === undefined) return [];
@@ -113,7 +113,7 @@ export class Replacements {
     writes: readonly StoredWrite[],
   ): void {
     const what =
-      dropped.length > 0 ? `${writes.length} of this client's writes, which node.superseded() lists` : "its deletion";
+      dropped.length > 0 ? `${writes.length} of this client's writes, which node.listSetAside() lists` : "its deletion";
     const reason = plan?.refusal?.reason ?? writes[0]?.reason ?? obstacle;
     const reasons = [...new Set([...(plan?.invalid.values() ?? []), reason])].slice(-REASONS_MAX);
     const message = `group ${formatGroupId(id)}: the server has not accepted ${what} (${reasons.join("; ")})`;
@@ -181,8 +181,8 @@ export class Replacements {
   }
 
   #reportKept(id: GroupId): void {
-    const message = `group ${formatGroupId(id)} held writes that the server lacks; that state is in node.superseded()`;
-    this.#core.notice("MOVED_ASIDE", message, { group: id });
+    const message = `group ${formatGroupId(id)} held writes that the server lacks; that state is in node.listSetAside()`;
+    this.#core.notice("SET_ASIDE", message, { group: id });
   }
 
   /** Omits all parts of a write's transaction, if it has one. */

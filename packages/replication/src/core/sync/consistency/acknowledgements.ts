@@ -150,7 +150,7 @@ export class Acknowledgements {
       waiting.epoch = group.epoch;
       waiting.answered.clear();
     } else if ((group.isCompared && hasState) || (isRestore && group.phase === "deleted")) {
-      const message = `group ${formatGroupId(group.id)} was deleted or restored without the write; see node.superseded()`;
+      const message = `group ${formatGroupId(group.id)} was deleted or restored without the write; see node.listSetAside()`;
       this.end(group.key, waiting, new ReplicationError(code, message));
     }
   }

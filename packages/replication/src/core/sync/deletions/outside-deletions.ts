@@ -233,7 +233,7 @@ export class OutsideDeletions {
     const name = `group ${formatGroupId(id)}`;
     if (engine?.isEmpty === false && state === undefined) {
       owner.pipeline.supersede(stateToKeep(engine));
-      core.notice("MOVED_ASIDE", `${name} cannot be merged with that of the members; its state is set aside`, {
+      core.notice("SET_ASIDE", `${name} cannot be merged with that of the members; its state is set aside`, {
         group: id,
       });
     }

@@ -1,13 +1,13 @@
-import { type BaseGroupStorage, type GroupId, type SupersededState, encodeGroupId } from "@coppice/storage";
+import { type BaseGroupStorage, type GroupId, type SetAsideState, encodeGroupId } from "@coppice/storage";
 import type { ProvisionalWrites } from "../clients/rebase/provisional-writes.ts";
 import type { Core } from "../core/core.ts";
 import { roundPrefix } from "../clients/rebase/set-aside-writes.ts";
 import { baseNoteName, baseOf } from "../clients/rebase/state-patches.ts";
-import { findSuperseded } from "./replica/superseded.ts";
+import { findSetAside } from "./replica/set-aside.ts";
 import type { SetAside } from "./set-aside.ts";
 
-/** Options of `Node.removeSuperseded`. */
-export interface RemoveSupersededOptions {
+/** Options of `Node.removeSetAside`. */
+export interface RemoveSetAsideOptions {
   /** Whether to remove a state with `awaitsKey` too. Default false. */
   readonly force?: boolean | undefined;
 }
@@ -25,7 +25,7 @@ export interface RemovalEnvironment {
  * Removes a state, and resolves to whether it existed. If rounds were added after that of `serial`, the caller has not seen their
  * writes: only the earlier rounds are removed then.
  */
-export async function removeSuperseded(
+export async function removeSetAside(
   driver: RemovalEnvironment,
   id: GroupId,
   epoch: number,
@@ -42,7 +42,7 @@ async function remove(
   serial: number | undefined,
 ): Promise<boolean> {
   const storage = await driver.committed();
-  const state = await findSuperseded(storage, id, epoch, serial);
+  const state = await findSetAside(storage, id, epoch, serial);
   if (state === undefined) return false;
   // A tab's storage leaves all this to the leader.
   const rounds = storage.listNotes === undefined ? [] : (state.rounds ?? []);
@@ -53,7 +53,7 @@ async function remove(
   for (const round of seen)
     driver.provisional?.setAside.corrections.get(encodeGroupId(id))?.rounds.delete(round.serial ?? 0);
   const unused = isWhole && storage.listNotes !== undefined ? await keepBase(driver, storage, state) : undefined;
-  const wasThere = isWhole ? await storage.removeSuperseded(id, epoch, named) : seen.length > 0;
+  const wasThere = isWhole ? await storage.removeSetAside(id, epoch, named) : seen.length > 0;
   if (isWhole) await driver.setAside.remove(id, epoch, state.serial);
   for (const round of seen)
     driver.core.pipeline.note({ id, name: roundPrefix(state) + (round.serial ?? 0), bytes: undefined });
@@ -66,11 +66,11 @@ async function remove(
 async function keepBase(
   driver: RemovalEnvironment,
   storage: BaseGroupStorage,
-  { id, epoch, serial, body }: SupersededState,
+  { id, epoch, serial, body }: SetAsideState,
 ): Promise<number | undefined> {
   const needed = new Set<number | undefined>();
   let own: number | undefined;
-  for await (const page of storage.listSuperseded({ id }))
+  for await (const page of storage.listSetAside({ id }))
     for (const state of page.filter((each) => each.epoch === epoch))
       if (state.serial === serial) own = baseOf(state);
       else needed.add(baseOf(state));

@@ -44,22 +44,22 @@ const listSchema = {
 } as const;
 
 /** The states that this node has set aside, for example when it followed a restore. */
-export function supersededRoutes(app: FastifyInstance, { node }: RouteContext): void {
+export function setAsideRoutes(app: FastifyInstance, { node }: RouteContext): void {
   const tags = ["node"];
   const find = async ({ group, epoch, serial }: StateRequest["Querystring"]) => {
     const wanted = serial === undefined ? undefined : Number(serial);
-    const state = await node.readSuperseded(parseGroupId(group), Number(epoch), wanted);
+    const state = await node.readSetAside(parseGroupId(group), Number(epoch), wanted);
     // The node falls back to the newest state, which a repeated DELETE must not remove.
     if (state !== undefined && state.serial === wanted) return state;
-    throw new ServerError("NOT_FOUND", "no such state is set aside; GET /v1/superseded lists them");
+    throw new ServerError("NOT_FOUND", "no such state is set aside; GET /v1/set-aside lists them");
   };
   app.get(
-    "/v1/superseded",
+    "/v1/set-aside",
     { config, schema: { summary: "The states that were set aside", tags, response: { 200: listSchema } } },
-    async () => ({ states: (await node.superseded()).map((state) => ({ ...state, id: formatGroupId(state.id) })) }),
+    async () => ({ states: (await node.listSetAside()).map((state) => ({ ...state, id: formatGroupId(state.id) })) }),
   );
   app.get<StateRequest>(
-    "/v1/superseded/state",
+    "/v1/set-aside/state",
     { config, schema: { summary: "A state that was set aside", tags, querystring, response: { 200: stateSchema } } },
     async ({ query }) => {
       const { id, value, body: _, ...state } = await find(query);
@@ -67,14 +67,14 @@ export function supersededRoutes(app: FastifyInstance, { node }: RouteContext): 
     },
   );
   app.delete<StateRequest>(
-    "/v1/superseded/state",
+    "/v1/set-aside/state",
     {
       config,
       schema: { summary: "Removes a state that was set aside", tags, querystring, response: { 204: { type: "null" } } },
     },
     async ({ query }, reply) => {
       const { id, epoch, serial } = await find(query);
-      await new NodeInternals(node).removeSuperseded(id, epoch, serial);
+      await new NodeInternals(node).removeSetAside(id, epoch, serial);
       return reply.code(204).send();
     },
   );

@@ -1,5 +1,5 @@
 import type { AnyCrdtType } from "@coppice/crdt";
-import { type GroupId, type BaseGroupStorage, type SupersededState, encodeGroupId } from "@coppice/storage";
+import { type GroupId, type BaseGroupStorage, type SetAsideState, encodeGroupId } from "@coppice/storage";
 import { decodeJson } from "../../basics/bytes.ts";
 import { keptBody, keptType } from "../../core/group/kept-state.ts";
 import { type SetAsideWrite, type StoredWrite, openWrite, roundPrefix } from "../../clients/rebase/set-aside-writes.ts";
@@ -9,7 +9,7 @@ import { ReplicationError } from "../../error.ts";
 /**
  * A state that was set aside, because it had refused writes, or writes that a deletion or a restore had not seen.
  */
-export interface SupersededGroup {
+export interface SetAsideGroup {
   readonly id: GroupId;
   readonly type: string;
   readonly epoch: number;
@@ -31,7 +31,7 @@ export interface SupersededGroup {
 }
 
 /** A superseded state with its content. */
-export interface SupersededContent extends SupersededGroup {
+export interface SetAsideContent extends SetAsideGroup {
   /** The complete state, as `CrdtType.encode` made it. Without the code of the type, it may be in an internal form. */
   readonly body: Uint8Array;
   /** The value; undefined when this node has no code of the type, or no key. */
@@ -39,7 +39,7 @@ export interface SupersededContent extends SupersededGroup {
 }
 
 /** A stored state with its rounds, the oldest first; see `set-aside-writes.ts`. */
-export interface KeptState extends SupersededState {
+export interface KeptState extends SetAsideState {
   /** The size of its patch, if it is stored as one. */
   readonly storedBytes?: number;
   readonly rounds?: readonly { readonly serial: number | undefined; readonly writes: readonly StoredWrite[] }[];
@@ -50,7 +50,7 @@ export async function* keptStates(
   options: { readonly id?: GroupId; readonly signal?: AbortSignal },
 ): AsyncGenerator<KeptState> {
   let base: { readonly name: string; readonly body: Uint8Array | undefined } | undefined;
-  for await (const page of storage.listSuperseded(options)) {
+  for await (const page of storage.listSetAside(options)) {
     for (let state of page as readonly KeptState[]) {
       const serial = baseOf(state);
       if (serial !== undefined) {
@@ -75,24 +75,24 @@ export async function* keptStates(
 
 async function readBase(
   storage: BaseGroupStorage,
-  { id, epoch }: SupersededState,
+  { id, epoch }: SetAsideState,
   serial: number,
 ): Promise<Uint8Array | undefined> {
-  for await (const page of storage.listSuperseded({ id }))
+  for await (const page of storage.listSetAside({ id }))
     for (const state of page) if (state.epoch === epoch && state.serial === serial) return state.body;
   for await (const [note] of storage.listNotes?.({ prefix: baseNoteName(epoch, serial), id }) ?? [])
     if (note) return note.bytes;
   return undefined;
 }
 
-export async function listSuperseded(storage: BaseGroupStorage, signal?: AbortSignal): Promise<SupersededGroup[]> {
-  const found: SupersededGroup[] = [];
+export async function listSetAside(storage: BaseGroupStorage, signal?: AbortSignal): Promise<SetAsideGroup[]> {
+  const found: SetAsideGroup[] = [];
   for await (const state of keptStates(storage, signal === undefined ? {} : { signal })) found.push(describe(state));
   return found;
 }
 
 /** The state of a serial, which may be that of a round. Without one: that which has none, or else the newest of the epoch. */
-export async function findSuperseded(
+export async function findSetAside(
   storage: BaseGroupStorage,
   id: GroupId,
   epoch: number,
@@ -107,7 +107,7 @@ export async function findSuperseded(
   return serial === undefined ? newest : undefined;
 }
 
-export function contentOf(state: KeptState, type: AnyCrdtType | undefined): SupersededContent {
+export function contentOf(state: KeptState, type: AnyCrdtType | undefined): SetAsideContent {
   const about = describe(state, type);
   if (type !== undefined && type.name !== about.type)
     throw new ReplicationError("TYPE_CONFLICT", `that state is of type ${about.type}, not ${type.name}`);
@@ -120,7 +120,7 @@ export function contentOf(state: KeptState, type: AnyCrdtType | undefined): Supe
 export function describe(
   { id, type, epoch, vector, keptAt, body, rounds, ...state }: KeptState,
   code?: AnyCrdtType,
-): SupersededGroup {
+): SetAsideGroup {
   const serial = rounds?.at(-1)?.serial ?? state.serial;
   return {
     id,

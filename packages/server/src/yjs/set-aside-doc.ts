@@ -1,14 +1,14 @@
 import { yjsDoc } from "@coppice/crdt/yjs";
-import type { SupersededContent } from "@coppice/replication";
+import type { SetAsideContent } from "@coppice/replication";
 import { encodeGroupId } from "@coppice/storage";
 import * as Y from "yjs";
 import type { YjsProviderOptions } from "./provider.ts";
 
 /**
- * Returns a result of `node.readSuperseded` as a `Y.Doc` of its own, to show in an editor or to copy from. An encrypted state
+ * Returns a result of `node.readSetAside` as a `Y.Doc` of its own, to show in an editor or to copy from. An encrypted state
  * needs its `type`. Throws `TypeError` for a state of another type, and `NO_KEY`.
  */
-export function supersededDoc(state: SupersededContent, type?: YjsProviderOptions["type"]): Y.Doc {
+export function setAsideDoc(state: SetAsideContent, type?: YjsProviderOptions["type"]): Y.Doc {
   const gc = state.type !== "yjs-history";
   const given: NonNullable<typeof type> = type ?? yjsDoc(undefined, { gc });
   if (given.name !== state.type)

@@ -1,10 +1,10 @@
 import { type Actor, VersionVector, createActor } from "@coppice/crdt";
 import { describe, expect, it } from "vitest";
 import { createDomains } from "../domains.ts";
-import type { GroupSnapshot, GroupStorage, SupersededState } from "../storage-types.ts";
+import type { GroupSnapshot, GroupStorage, SetAsideState } from "../storage-types.ts";
 import { createGroupStore } from "../group-store.ts";
 import { memoryStorage } from "../../backends/memory.ts";
-import { decodeSuperseded, encodeSuperseded } from "./superseded.ts";
+import { decodeSuperseded, encodeSuperseded } from "./set-aside.ts";
 
 const ACTOR: Actor = createActor(new Uint8Array(8).fill(1), new Uint8Array(8).fill(2));
 
@@ -24,9 +24,9 @@ function snapshot(name: string, epoch = 1): GroupSnapshot {
   };
 }
 
-async function all(storage: GroupStorage): Promise<SupersededState[]> {
-  const found: SupersededState[] = [];
-  for await (const page of storage.listSuperseded()) found.push(...page);
+async function all(storage: GroupStorage): Promise<SetAsideState[]> {
+  const found: SetAsideState[] = [];
+  for await (const page of storage.listSetAside()) found.push(...page);
   return found;
 }
 
@@ -44,8 +44,8 @@ describe("superseded states", () => {
     await store.close();
     await store.open();
     expect(await all(store)).toHaveLength(1);
-    expect(await store.removeSuperseded(id, 3)).toBe(false);
-    expect(await store.removeSuperseded(id, 1)).toBe(true);
+    expect(await store.removeSetAside(id, 3)).toBe(false);
+    expect(await store.removeSetAside(id, 1)).toBe(true);
     expect(await all(store)).toEqual([]);
     await store.close();
   });
@@ -64,10 +64,10 @@ describe("superseded states", () => {
         [["right", 1], 5],
       ]),
     );
-    const ofRight: SupersededState[] = [];
-    for await (const page of domains.listSuperseded({ id: ["right", 1] })) ofRight.push(...page);
+    const ofRight: SetAsideState[] = [];
+    for await (const page of domains.listSetAside({ id: ["right", 1] })) ofRight.push(...page);
     expect(ofRight).toHaveLength(2);
-    expect(await domains.removeSuperseded(["right", 1], 3)).toBe(true);
+    expect(await domains.removeSetAside(["right", 1], 3)).toBe(true);
     expect(await all(domains)).toHaveLength(2);
     await domains.close();
   });

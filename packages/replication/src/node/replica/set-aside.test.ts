@@ -8,7 +8,7 @@ import type { Notice } from "../settings.ts";
 import { afterDelivery } from "../stopped-clock.test-support.ts";
 
 function movedAside(grove: Grove): unknown[] {
-  return grove.notices.filter(({ code }) => code === "MOVED_ASIDE").map(({ group }) => group);
+  return grove.notices.filter(({ code }) => code === "SET_ASIDE").map(({ group }) => group);
 }
 
 /** A group that both have is written to on `a`, whose link is down, and deleted on `b`. */
@@ -31,18 +31,18 @@ describe("an epoch that a peer has left", () => {
     grove.network.heal();
     await expect.poll(() => a.group("m")?.phase).toBe("deleted");
     expect(movedAside(grove)).toEqual(["m"]);
-    expect(await a.superseded()).toMatchObject([{ id: "m", type: notes.name, epoch: 1, events: 2 }]);
-    expect(await a.readSuperseded("m", 1)).toMatchObject({ value: { shared: "1", "only here": "2" } });
-    expect(await a.readSuperseded("m", 3)).toBeUndefined();
-    expect(await b.superseded()).toEqual([]);
+    expect(await a.listSetAside()).toMatchObject([{ id: "m", type: notes.name, epoch: 1, events: 2 }]);
+    expect(await a.readSetAside("m", 1)).toMatchObject({ value: { shared: "1", "only here": "2" } });
+    expect(await a.readSetAside("m", 3)).toBeUndefined();
+    expect(await b.listSetAside()).toEqual([]);
 
     await grove.stop("a");
     const again = await grove.start("a", ["b"], { storage });
     const report = await again.recover({ dryRun: true });
-    expect(report.superseded).toMatchObject([{ id: "m", epoch: 1 }]);
-    expect(await again.removeSuperseded("m", 1)).toBe(true);
-    expect(await again.removeSuperseded("m", 1)).toBe(false);
-    expect(await again.superseded()).toEqual([]);
+    expect(report.setAside).toMatchObject([{ id: "m", epoch: 1 }]);
+    expect(await again.removeSetAside("m", 1)).toBe(true);
+    expect(await again.removeSetAside("m", 1)).toBe(false);
+    expect(await again.listSetAside()).toEqual([]);
   });
 
   it("is listed by the time that its notice comes, and read, however long it takes to store it", async () => {
@@ -57,9 +57,9 @@ describe("an epoch that a peer has left", () => {
         await backing.commit(...what);
       },
     });
-    let listed: ReturnType<Node["superseded"]> | undefined;
+    let listed: ReturnType<Node["listSetAside"]> | undefined;
     const onNotice = ({ code }: Notice): void => {
-      if (code === "MOVED_ASIDE") listed = a.superseded();
+      if (code === "SET_ASIDE") listed = a.listSetAside();
     };
     const a = await grove.start("a", [], { storage, onNotice });
     const b = await grove.start("b", ["a"]);
@@ -67,11 +67,11 @@ describe("an epoch that a peer has left", () => {
     isSlow = true;
     grove.network.heal();
     await expect.poll(() => listed !== undefined).toBe(true);
-    const read = a.readSuperseded("m", 1);
+    const read = a.readSetAside("m", 1);
     commits.open();
     expect(await listed).toMatchObject([{ id: "m", epoch: 1 }]);
     expect(await read).toMatchObject({ value: { "only here": "2" } });
-    expect(await a.removeSuperseded("m", 1)).toBe(true);
+    expect(await a.removeSetAside("m", 1)).toBe(true);
   });
 
   it("leaves nothing behind when whoever ended it, or any peer, had seen it all", async () => {
@@ -110,7 +110,7 @@ describe("an epoch that a peer has left", () => {
     const again = await grove.start("a", ["b"], { storage });
     await grove.converged();
     expect((await again.open("m", notes)).value()).toEqual({ new: "3" });
-    expect(await again.readSuperseded("m", 1)).toMatchObject({ value: { alone: "1" } });
+    expect(await again.readSetAside("m", 1)).toMatchObject({ value: { alone: "1" } });
     expect(movedAside(grove)).toEqual(["m"]);
   });
 
@@ -147,7 +147,7 @@ describe("an epoch that a peer has left", () => {
       await b.delete("c");
       grove.network.heal();
       await expect.poll(() => again.group("c")?.phase).toBe("deleted");
-      expect(await again.superseded()).toMatchObject([{ id: "c", events: 2 }]);
+      expect(await again.listSetAside()).toMatchObject([{ id: "c", events: 2 }]);
     },
   );
 
@@ -165,9 +165,9 @@ describe("an epoch that a peer has left", () => {
     const b = await grove.start("b", ["a"]);
     await deleteUnseen(grove, a, b);
     grove.network.heal();
-    await expect.poll(async () => (await a.superseded()).length).toBe(1);
+    await expect.poll(async () => (await a.listSetAside()).length).toBe(1);
     expect(failures).toBeGreaterThan(2);
-    expect(await a.readSuperseded("m", 1)).toMatchObject({ value: { "only here": "2" } });
+    expect(await a.readSetAside("m", 1)).toMatchObject({ value: { "only here": "2" } });
     await expect.poll(() => grove.notices.map(({ code }) => code)).toContain("STORAGE_RECOVERED");
   });
 });

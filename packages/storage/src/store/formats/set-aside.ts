@@ -16,7 +16,7 @@
 import { Reader, VersionVector, Writer } from "@coppice/crdt";
 import { StorageError, newerFormat } from "../../error.ts";
 import { decodeGroupKey, decodeUint, encodeGroupId, encodeUint } from "../../group-id.ts";
-import type { GroupSnapshot, SupersededState } from "../storage-types.ts";
+import type { GroupSnapshot, SetAsideState } from "../storage-types.ts";
 import { checkSeal, decodeSealed, seal } from "../../checksum.ts";
 import { SUPERSEDED_SPACE } from "./store-keys.ts";
 
@@ -28,7 +28,7 @@ export function supersededKey(group: string, epoch: number, serial?: number): st
 }
 
 export function encodeSuperseded(
-  state: GroupSnapshot & Pick<SupersededState, "serial">,
+  state: GroupSnapshot & Pick<SetAsideState, "serial">,
   keptAt: number,
 ): { key: string; value: Uint8Array } {
   const key = supersededKey(encodeGroupId(state.id), state.epoch, state.serial);
@@ -44,7 +44,7 @@ export function encodeSuperseded(
 }
 
 /** Throws `CORRUPT`, or `UNSUPPORTED_FORMAT` for a record of a newer version. */
-export function decodeSuperseded(bytes: Uint8Array, key: string): SupersededState {
+export function decodeSuperseded(bytes: Uint8Array, key: string): SetAsideState {
   const end = checkSeal(bytes, key);
   if (end < 5 || MAGIC.some((byte, index) => bytes[index] !== byte)) {
     throw new StorageError("CORRUPT", "no superseded state");
