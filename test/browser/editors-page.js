@@ -13,6 +13,7 @@ const node = await createClient({
   types: [editor === "automerge" ? (await import("coppice/automerge")).automergeDoc() : yjsDoc()],
   storage: levelStorage("editors"),
   tabs: sharedTabs({ transport: () => webSocketTransport([server]) }),
+  user: name,
   credential: name,
   onNotice: ({ code }) => notices.push(code),
 });

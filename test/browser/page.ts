@@ -336,6 +336,7 @@ const api = {
     await using node = await createClient({
       storage: levelStorage("zeros"),
       transport: webSocketTransport([]),
+      user: "ann",
       credential: "ann",
     });
     return node.id;
@@ -345,7 +346,7 @@ const api = {
   async startWithoutEd25519(): Promise<string> {
     crypto.subtle.importKey = () => Promise.reject(new DOMException("Unrecognized name", "NotSupportedError"));
     const tabs = sharedTabs({ transport: () => webSocketTransport(["/v1/link"]) });
-    return await createClient({ storage: levelStorage("old"), tabs, credential: "ann" }).then(
+    return await createClient({ storage: levelStorage("old"), tabs, user: "ann", credential: "ann" }).then(
       () => "started",
       ({ code, message }: StorageError) => `${code} ${message}`,
     );

@@ -13,6 +13,7 @@ const node = await createNode({
   types: [type],
   storage: levelStorage("notes"),
   transport: webSocketTransport(given.getAll("server")),
+  user: "visitor",
   credential: given.getAll("token"),
   onNotice: ({ code }) => element("notices").append(`${code} `),
 });

@@ -201,7 +201,9 @@ it.for([
       const tabs = sharedTabs({ transport: () => site.network.transport("ann") });
       const storage = (site.disks.get("ann") as SimulatedDisk).backend();
       const restore = replaceGlobals({ document });
-      const node = await createClient({ types: [CARDS.type], tabs, storage, credential: "ann" }).finally(restore);
+      const node = await createClient({ types: [CARDS.type], tabs, storage, user: "ann", credential: "ann" }).finally(
+        restore,
+      );
       return { node, cards: await openTable(node, CARDS) };
     };
     await site.close("ann");

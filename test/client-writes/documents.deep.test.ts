@@ -41,7 +41,9 @@ describe.for(SETTINGS)("a value above the limit, in $name, with tabs: $hasTabs",
     await until(() => stored.value().body).toBe("start before with after!");
     await until(state).toMatchObject({ ...SAVED, setAside: 1 });
     expect(page.contentHash()).toBe(stored.contentHash());
-    expect(await client.listSetAside()).toMatchObject([{ writes: [{ reason: "it is larger than the server accepts" }] }]);
+    expect(await client.listSetAside()).toMatchObject([
+      { writes: [{ reason: "it is larger than the server accepts" }] },
+    ]);
     expect(codes()).toEqual(["WRITE_REFUSED"]);
   });
 

@@ -65,7 +65,8 @@ export async function startEditing({ type, hasTabs, limits = {}, level = "write"
     const client = await createClient({
       ...common,
       storage: levelStorage(directory),
-      credential: () => login.user,
+      user: login.user,
+      credential: login.user,
       onNotice: (notice) => void notices.push(notice),
       ...(hasTabs ? { tabs: sharedTabs({ transport }) } : { transport: transport() }),
     });

@@ -35,7 +35,7 @@ async function setUp(kind: (typeof KINDS)[number]) {
     const [common, transport] = [{ types, storage: disk.backend(), onNotice() {} }, () => network.transport("device")];
     if (kind === "partial member") return createNode({ ...common, replicate: "opened", transport: transport() });
     const link = kind === "tab" ? { tabs: sharedTabs({ transport }) } : { transport: transport() };
-    return createClient({ ...common, ...link, credential: kind });
+    return createClient({ ...common, ...link, user: kind, credential: kind });
   };
   return async (isOnline: boolean, visit: (node: BaseNode, open: () => Promise<Book>) => Promise<void>) => {
     for (const name of ["server", "member"]) network[isOnline ? "heal" : "partition"]("device", name);

@@ -54,6 +54,7 @@ describe.each(["client", "tab"])("a %s", { tags: "deep" }, (kind) => {
         ...common,
         ...link,
         storage: disk.backend(),
+        user: "a",
         credential: "a",
         heartbeatMs: 200,
       });

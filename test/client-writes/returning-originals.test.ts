@@ -96,7 +96,13 @@ function outcomeOf(kind: string, meanwhile?: Meanwhile) {
     await away.mutate((value) => add(value, "first"));
     const disk = new SimulatedDisk();
     const start = () =>
-      createClient({ ...common, storage: disk.backend(), transport: network.transport("ann"), credential: "ann" });
+      createClient({
+        ...common,
+        storage: disk.backend(),
+        transport: network.transport("ann"),
+        user: "ann",
+        credential: "ann",
+      });
     let client = await start();
     await client.connect("memory:/away");
     let replica = await client.open(ID, type);

@@ -89,6 +89,7 @@ export class Site {
       types: this.types,
       storage: this.#diskOf(name).backend(),
       tabs: sharedTabs({ transport: () => this.network.transport(name) }),
+      user: name,
       credential: name,
       onNotice() {},
       ...options,
@@ -106,6 +107,7 @@ export class Site {
       types: this.types,
       storage: this.#diskOf(name).backend(),
       transport: this.network.transport(name),
+      user: name,
       credential: name,
       onNotice: ({ code, message }) => void this.notices.push(`${name} ${code} ${message}`),
       ...options,
@@ -128,7 +130,8 @@ export class Site {
 
   /** Waits until all devices have been saved for two seconds. Returns false if that does not happen. */
   async rest(limitMs = 60_000): Promise<boolean> {
-    const isSaved = (node: Client): boolean => saveState(node).getSnapshot().status === "saved on the server";
+    const isSaved = (node: Client): boolean =>
+      ["saved on the server", "set aside"].includes(saveState(node).getSnapshot().status);
     let quiet = 0;
     for (const end = Date.now() + limitMs; quiet < 8 && Date.now() < end; await sleep(250))
       quiet = [...this.#devices.values()].every(isSaved) ? quiet + 1 : 0;

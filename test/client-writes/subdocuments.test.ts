@@ -171,7 +171,7 @@ test("a late subdocument is set aside without its keys", async () => {
   const server = await stage.start({ ...keyless, access, clients: stage.network.transport("server") });
   const storage = createGroupStore(stage.near.storage());
   const start = () =>
-    stage.start({ ...keyless, credential: "ann", transport: stage.network.transport("ann"), storage });
+    stage.start({ ...keyless, user: "ann", credential: "ann", transport: stage.network.transport("ann"), storage });
   const first = await start();
   for (const [node, id] of [
     [server, ID],

@@ -39,7 +39,13 @@ async function start() {
     },
   });
   const storage = new SimulatedDisk().backend();
-  const ann = await createClient({ ...COMMON, storage, credential: "ann", transport: network.transport("ann") });
+  const ann = await createClient({
+    ...COMMON,
+    storage,
+    user: "ann",
+    credential: "ann",
+    transport: network.transport("ann"),
+  });
   await ann.connect("memory:/server");
   const [table, log] = [await openTable(ann, cards), await openTable(ann, audit)];
   await transact(() => table.put({ board: "p", id: "x", n: 5 }), { ack: { replicas: 1 }, timeoutMs: 60_000 });

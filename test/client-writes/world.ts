@@ -134,6 +134,7 @@ export class World {
       ...this.#options("device"),
       ...(sharesTabs ? { tabs: sharedTabs({ transport }) } : { transport: transport() }),
       storage: this.deviceDisk.backend(),
+      user: "ann",
       credential: "ann",
       now: () => Date.now() + this.clockAheadMs,
     }).finally(restore);

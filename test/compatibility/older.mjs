@@ -75,6 +75,7 @@ async function overWebSocket(name) {
   const client = (build, options) =>
     build.createClient({
       ...options,
+      user: "ann",
       credential: "ann",
       transport: build.webSocketTransport([`ws://${host}/v1/link`]),
     });

@@ -43,13 +43,19 @@ async function halfRestored(role: Mover) {
   await member.connect("memory:/origin");
   let held = await openTable(member, cards);
   await expect.poll(() => held.has(["x", "x"]) && held.has(["y", "y"]), SOON).toBe(true);
+  if (role === "client") await member.caughtUp();
   await origin.close();
   await held.putAll(["x", "y"].map((list) => ({ list, id: "mistake" })));
 
   let node = member;
   if (role === "tab of a member") node = await stage.node(role, own);
   const startClient = async (): Promise<void> => {
-    const device = { credential: "ann", storage: stage.far.storage(), transport: network.transport("ann") };
+    const device = {
+      user: "ann",
+      credential: "ann",
+      storage: stage.far.storage(),
+      transport: network.transport("ann"),
+    };
     node = await stage.start({ ...common, ...device });
     await node.connect("memory:/server");
   };

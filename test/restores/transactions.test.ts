@@ -35,7 +35,13 @@ it.for([
   const backup = disk.clone();
 
   const storage = new SimulatedDisk().backend();
-  await using ann = await createClient({ ...COMMON, storage, credential: "ann", transport: network.transport("ann") });
+  await using ann = await createClient({
+    ...COMMON,
+    storage,
+    user: "ann",
+    credential: "ann",
+    transport: network.transport("ann"),
+  });
   await ann.connect("memory:/server");
   const table = await openTable(ann, cards);
   await expect.poll(() => table.has(["x", "1"])).toBe(true);

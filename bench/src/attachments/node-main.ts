@@ -33,6 +33,7 @@ async function startClientOrServer({ directory, linePort, port }: Start): Promis
   if (port === undefined)
     return createClient({
       ...common,
+      user: "ann",
       credential: "ann",
       transport: webSocketTransport([`ws://127.0.0.1:${linePort}/`]),
     });

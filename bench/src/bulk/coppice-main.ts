@@ -45,7 +45,7 @@ async function startServer({ directory }: Start): Promise<string> {
 
 async function startClient({ directory }: Start, address: string): Promise<void> {
   const transport = webSocketTransport([address]);
-  node = await createClient({ types, storage: levelStorage(directory), credential: "ann", transport });
+  node = await createClient({ types, storage: levelStorage(directory), user: "ann", credential: "ann", transport });
   files = await openAttachments(node, ["files"]);
   // This waits for the login.
   await files.list();

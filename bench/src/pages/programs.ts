@@ -23,7 +23,7 @@ import { webSocketTransport } from "coppice/websocket";
 ${COMMON}
 const issues = defineTable({ name: "issues", key: "id", schema: unchecked(), indexes: { number: "number" } });
 const transport = () => webSocketTransport([server]);
-const node = await createClient({ types: [issues.type], storage: levelStorage(database), credential: "ann", ${connection} });
+const node = await createClient({ types: [issues.type], storage: levelStorage(database), user: "ann", credential: "ann", ${connection} });
 const table = await openTable(node, issues);
 const [top, size] = [table.query({ by: "number", reverse: true, limit: 50 }), table.query({}, counted)];
 const draw = () => render(table.size, top.getSnapshot, () => node.sync());

@@ -26,7 +26,8 @@ function application() {
     start,
     server: (options: NodeOptions) =>
       start("server", [], { clients: network.transport("clients"), access, ...options }),
-    client: (credential: string, options: NodeOptions) => start(credential, ["clients"], { credential, ...options }),
+    client: (credential: string, options: NodeOptions) =>
+      start(credential, ["clients"], { user: credential, credential, ...options }),
   };
 }
 

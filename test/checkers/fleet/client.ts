@@ -26,6 +26,7 @@ export class Client {
       types: [LOG, gCounter],
       storage: levelStorage(data),
       transport: webSocketTransport([`ws://127.0.0.1:${deployment.balancer.port}/v1/link`]),
+      user,
       credential: await deployment.credential(user),
       onNotice({ code, message }) {
         report.note(`${user} reports ${code}: ${message}`);

@@ -93,7 +93,9 @@ export class Device {
       onNotice: ({ code, message }: Notice) => world.trace?.(`  notice on ${this.name}: ${code} ${message}`),
       ...this.#role(transport),
     };
-    const node = await (this.isClient ? createClient({ ...options, credential: this.name }) : createNode(options));
+    const node = await (this.isClient
+      ? createClient({ ...options, user: this.name, credential: this.name })
+      : createNode(options));
     const page: Page = { device: this, node, files: undefined };
     world.oracles.watchNode(page);
     await this.openHandle(page);

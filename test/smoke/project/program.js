@@ -64,6 +64,7 @@ async function servesClients() {
     types,
     transport,
     storage: levelStorage(join(data, "client")),
+    user: "ann",
     credential: "ann",
   });
   while (client.login !== "accepted") await new Promise((resolve) => client.onLogin(resolve));

@@ -38,6 +38,7 @@ it.for([
     types,
     storage: disk.backend(),
     transport,
+    user: "ann",
     credential: "ann",
     onNotice: () => {},
   });

@@ -32,7 +32,13 @@ async function start(role: string): Promise<{ node: BaseNode; disk: SimulatedDis
     access,
   });
   onTestFinished(() => server.close());
-  const node = await createClient({ ...options, storage, transport: network.transport("ann"), credential: "ann" });
+  const node = await createClient({
+    ...options,
+    storage,
+    transport: network.transport("ann"),
+    user: "ann",
+    credential: "ann",
+  });
   await node.connect("memory:/server");
   await expect.poll(() => node.login, { interval: 1 }).toBe("accepted");
   if (role === "offline client") await node.disconnect(server.id);
@@ -142,7 +148,13 @@ describe("a start on a storage above its quota", () => {
     });
     onTestFinished(() => server.close());
     const startClient = (on: SimulatedDisk, name = "ann"): Promise<BaseNode> =>
-      createClient({ ...common, storage: on.backend(), transport: network.transport(name), credential: "ann" });
+      createClient({
+        ...common,
+        storage: on.backend(),
+        transport: network.transport(name),
+        user: "ann",
+        credential: "ann",
+      });
     const first = await startClient(disk);
     await first.connect("memory:/server");
     const counter = await first.open(["g", "n"], gCounter);

@@ -55,7 +55,13 @@ test("writes that are confirmed between two searches are not unsent after a relo
   // A copy of the disk, since a page gets no time to close its node.
   const isUnsentAfterReload = async () => {
     const transport = createMemoryNetwork().transport("ann");
-    await using reloaded = await createNode({ types, storage: disk.clone().backend(), credential: "ann", transport });
+    await using reloaded = await createNode({
+      types,
+      storage: disk.clone().backend(),
+      user: "ann",
+      credential: "ann",
+      transport,
+    });
     await Promise.all(counters.slice(0, 20).map(({ id }) => reloaded.open(id, gCounter)));
     return saveState(reloaded).getSnapshot().hasUnsent;
   };

@@ -46,7 +46,11 @@ export function stage() {
     server: (options: NodeOptions = {}) =>
       start("server", { clients: network.transport("server"), access: { identify }, ...options }),
     async client(name: string, { offline = false, ...options }: NodeOptions & { offline?: boolean } = {}, layer = {}) {
-      const client = await start(name, { transport: network.transport(name), credential: name, ...options }, layer);
+      const client = await start(
+        name,
+        { transport: network.transport(name), user: name, credential: name, ...options },
+        layer,
+      );
       const connect = async () => {
         await client.node.connect("memory:/server");
         while (client.node.login !== "accepted") await new Promise((resolve) => setTimeout(resolve, 5));

@@ -89,7 +89,7 @@ export class Keeper implements AsyncDisposable {
 
   /** A client that is not linked yet. */
   offline(name: string, options: NodeOptions = {}): Promise<Node> {
-    return this.#start(name, { transport: this.transport(name), credential: name, ...options });
+    return this.#start(name, { transport: this.transport(name), user: name, credential: name, ...options });
   }
 
   async client(name: string, options: NodeOptions = {}): Promise<Node> {

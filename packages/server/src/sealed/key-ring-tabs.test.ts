@@ -30,7 +30,14 @@ function browser(keeper: Keeper, store: boolean) {
     const ring = createKeyRing();
     const type = sealed(lwwMap<string>(), ring);
     const tabs = sharedTabs({ transport: () => keeper.transport("a") });
-    const node = await createNode({ ...keeper.disk("a"), tabs, types: [type], credential: "a", onNotice() {} });
+    const node = await createNode({
+      ...keeper.disk("a"),
+      tabs,
+      types: [type],
+      user: "a",
+      credential: "a",
+      onNotice() {},
+    });
     await expect(ring.attach(node, { store })).rejects.toThrow(/needs the option tabs/);
     await ring.attach(node, { store, tabs: sharedKeys() });
     return { ring, type, node, [Symbol.asyncDispose]: () => node.close() };

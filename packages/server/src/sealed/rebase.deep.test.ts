@@ -317,6 +317,7 @@ describe("tabs", () => {
       createNode({
         ...keeper.disk("page"),
         types: [text, sealed(plain, [K2]), type],
+        user: "ann",
         credential: "ann",
         heartbeatMs: 20,
         onNotice: () => {},

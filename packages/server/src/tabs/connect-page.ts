@@ -48,7 +48,7 @@ export async function connectPage<const Word = never>(
 }
 
 /**
- * Clients that share a storage share its data, its login and its connection. Neither a credential nor a URL can name one:
+ * A storage belongs to one user and one server. Neither a credential nor a URL can name one:
  * when they change, the unsent writes would stay behind.
  */
 export function defaultStorage(user: string | undefined, url: PageOptions["url"]): ReturnType<typeof levelStorage> {
@@ -58,7 +58,7 @@ export function defaultStorage(user: string | undefined, url: PageOptions["url"]
   throw new ReplicationError(
     "INVALID_OPTIONS",
     url === undefined
-      ? "connectPage needs the option user, a stable name that keeps the data of users apart, or a storage; for a guest, pass no user, and the storage that the account will use"
+      ? "connectPage needs the option user, the id of the account; for a guest, pass credential: [], and the storage that the account will use"
       : 'with url, connectPage needs a storage for that server and user, such as levelStorage("notes-" + user)',
   );
 }

@@ -254,9 +254,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     }
   }
 
-  async *listSetAside(
-    options: { id?: GroupId; signal?: AbortSignal } = {},
-  ): AsyncGenerator<readonly SetAsideState[]> {
+  async *listSetAside(options: { id?: GroupId; signal?: AbortSignal } = {}): AsyncGenerator<readonly SetAsideState[]> {
     this.checkOpen();
     const { id, signal } = options;
     const prefix = SUPERSEDED_SPACE + (id === undefined ? "" : encodeGroupId(id));

@@ -334,9 +334,7 @@ export class Domains implements GroupStorage {
     }
   }
 
-  async *listSetAside(
-    options: { id?: GroupId; signal?: AbortSignal } = {},
-  ): AsyncGenerator<readonly SetAsideState[]> {
+  async *listSetAside(options: { id?: GroupId; signal?: AbortSignal } = {}): AsyncGenerator<readonly SetAsideState[]> {
     checkOptions("listSetAside", options, ["id", "signal"]);
     this.#checkOpen();
     for (const { adapter } of this.#configsOf(options.id)) {

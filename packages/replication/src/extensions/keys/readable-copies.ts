@@ -76,8 +76,7 @@ export class ReadableCopies {
     const isRestored = (epoch: number): boolean =>
       driver.serverLink !== undefined && present !== Infinity && spansRestore(epoch, present);
     for (const { epoch, serial } of states)
-      if (epoch < present && !spared.has(epoch) && !isRestored(epoch))
-        await removeSetAside(driver, id, epoch, serial);
+      if (epoch < present && !spared.has(epoch) && !isRestored(epoch)) await removeSetAside(driver, id, epoch, serial);
     driver.tellTick();
   }
 

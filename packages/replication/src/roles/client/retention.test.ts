@@ -64,7 +64,7 @@ class Site extends Application {
     await this.stop(name);
     const storage = this.diskOf(name).backend();
     const timers = { heartbeatMs: 20, syncIntervalMs: 60_000 };
-    const device = await this.start(name, [], { types, storage, credential: name, ...timers, ...options });
+    const device = await this.start(name, [], { types, storage, user: name, credential: name, ...timers, ...options });
     await device.connect(DOOR);
     return device;
   }

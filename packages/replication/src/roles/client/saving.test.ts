@@ -37,6 +37,7 @@ class Site extends Application {
     const defaults = {
       types,
       storage: this.deviceDisk.backend(),
+      user: "ann",
       credential: "ann",
       heartbeatMs: 20,
       syncIntervalMs: 10,

@@ -63,7 +63,12 @@ test("a write that has rejected does not return after a power cut", async () => 
   storage.commit = (...given) => setTimeout(20).then(() => commit(...given));
   const afterCut = add("lamp", -1).then(() => disk.afterPowerCut());
   await ann.connect("memory:/server-clients");
-  const again = await app.start("again", [], { types, credential: "ann", storage: (await afterCut).backend() });
+  const again = await app.start("again", [], {
+    types,
+    user: "ann",
+    credential: "ann",
+    storage: (await afterCut).backend(),
+  });
   expect((await again.open(["stock"], stock)).value()).toEqual({});
   expect(await again.listSetAside()).toHaveLength(1);
 });

@@ -79,9 +79,7 @@ export class FleetStore implements GroupStorage {
 
   async *listJournalled(): AsyncGenerator<never> {}
 
-  async *listSetAside({ id, signal }: { id?: GroupId; signal?: AbortSignal } = {}): AsyncGenerator<
-    SetAsideState[]
-  > {
+  async *listSetAside({ id, signal }: { id?: GroupId; signal?: AbortSignal } = {}): AsyncGenerator<SetAsideState[]> {
     const prefix = id === undefined ? "" : SUPERSEDED_SPACE + encodeGroupId(id);
     for (let after: string | undefined = ""; after !== undefined;) {
       const page: readonly KeptRecord[] = await this.journal.listKept(SUPERSEDED, {

@@ -253,7 +253,13 @@ test("ephemeral servers confirm a client's write only once a lasting member has 
   const one = await grove.start("one", ["a"], serving("one"));
   await grove.start("two", ["one"], serving("two"));
   const start = (name: string) =>
-    createClient({ types: [notes], transport: front.transport(name), credential: name, storage: on().storage });
+    createClient({
+      types: [notes],
+      transport: front.transport(name),
+      user: name,
+      credential: name,
+      storage: on().storage,
+    });
   await using ann = await start("ann");
   await using bob = await start("bob");
   for (const client of [ann, bob]) await client.connect("memory:/one");

@@ -519,6 +519,7 @@ describe("a page that was a member, and becomes a client", () => {
       const node = await createClient({
         types,
         heartbeatMs: 20,
+        user: "ann",
         credential: "ann",
         storage: store(name),
         tabs: sharedTabs({ transport: () => network.transport(name), formerStores }),
@@ -806,7 +807,7 @@ describe("a large group in the leader tab", () => {
     const encoders = (): unknown[] =>
       encodings.flatMap(({ mock }) => mock.contexts).filter((it) => !served.includes(it));
 
-    const first = await tab({ ...options, credential: "ann" }, { transport });
+    const first = await tab({ ...options, user: "ann", credential: "ann" }, { transport });
     await first.connect("memory:/server");
     const ours = await first.open("rows", rows);
     await ours.synced();
@@ -815,13 +816,13 @@ describe("a large group in the leader tab", () => {
     await first.close();
 
     reads.mockClear();
-    const again = await tab({ ...options, credential: "ann" });
+    const again = await tab({ ...options, user: "ann", credential: "ann" });
     const stored = await again.open("rows", rows);
     expect(stored.value()).toEqual(theirs.value());
     expect(reads).toHaveBeenCalledTimes(1);
 
     await stored.mutate((m) => m.set("k2", { text: "written" }));
-    const other = await (await tab({ ...options, credential: "ann" })).open("rows", rows);
+    const other = await (await tab({ ...options, user: "ann", credential: "ann" })).open("rows", rows);
     expect(other.value()).toEqual({ ...theirs.value(), k2: { text: "written" } });
     expect(other.contentHash()).toBe(stored.contentHash());
   });
