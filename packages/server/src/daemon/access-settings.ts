@@ -42,7 +42,8 @@ export const ACCESS_SETTINGS: readonly Setting[] = [
     name: "accessAudience",
     kind: "textOrList",
     option: "--access-audience <name...>",
-    description: "the claim aud of these tokens must name one of these; default: --access-issuer is required",
+    description:
+      "the claim aud of these tokens must name one of these; default: tokens with aud are refused, and --access-issuer is required",
   },
   {
     name: "accessIssuer",

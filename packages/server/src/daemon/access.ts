@@ -60,8 +60,8 @@ export async function daemonAccess(options: AccessOptions, log: Log, compression
     onWarning: (message) => warn("rule-suspect", message),
   });
   if (tokens.audience === undefined) {
-    const effect = "tokens that the issuer made for other applications are accepted, too";
-    log("warn", "audience-unchecked", `no audience is checked, so ${effect}: set --access-audience`);
+    const effect = "a token with aud is refused, and any other of the issuer is accepted";
+    log("warn", "audience-unchecked", `no audience is configured, so ${effect}: set --access-audience`);
   }
   if (tokens.issuer === undefined) {
     log("warn", "issuer-unchecked", "no issuer is checked: if several issuers share the keys, set --access-issuer");
