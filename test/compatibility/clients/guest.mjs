@@ -40,9 +40,9 @@ const server = await now.createNode({
 });
 const served = await now.openTable(server, now.items);
 await served.put({ id: "desk" });
-const ann = await now.start({ credential: "ann", transport: network.transport("ann"), heartbeatMs: 50 });
+const ann = await now.start({ user: "ann", credential: "ann", transport: network.transport("ann"), heartbeatMs: 50 });
 await ann.connect("memory:/server");
-while (now.saveState(ann).getSnapshot().status !== "saved on the server") await setTimeout(20);
+while (now.saveState(ann).getSnapshot().status !== "set aside") await setTimeout(20);
 const reasons = (await ann.listSetAside()).flatMap(({ writes }) => writes.map(({ reason }) => reason));
 console.log(JSON.stringify({ rows: [...served.rows()], reasons }));
 await Promise.all([ann.close(), server.close()]);
