@@ -10,7 +10,7 @@ import { findChromium, startChromium } from "./chromium.ts";
 import type { Device, Tab } from "./device.ts";
 import {
   EDITOR,
-  REST_SAVED,
+  HELD,
   SAVED,
   type User,
   content,
@@ -206,7 +206,7 @@ describe.skipIf(chromium === undefined)("images in the notes example", { timeout
     await share(ann, "read");
     await bob.device.setOffline(false);
     await shows(bob, ".paper", "Not accepted, only on this device");
-    await expect.poll(status(bob)).toBe(REST_SAVED);
+    await expect.poll(status(bob)).toBe(HELD);
     await goOffline(bob);
     await review(bob);
     await expect.poll(() => bob.evaluate(`${element("dialog[open] img")}?.naturalWidth`)).toBe(200);
@@ -229,7 +229,7 @@ describe.skipIf(chromium === undefined)("images in the notes example", { timeout
     const before = await digests(bob);
     await share(ann, "read");
     await bob.device.setOffline(false);
-    await expect.poll(status(bob)).toBe(REST_SAVED);
+    await expect.poll(status(bob)).toBe(HELD);
     await review(bob);
     await press(bob, "Keep as my note");
     await expect.poll(content(bob, ".set-aside")).toBeUndefined();

@@ -3,8 +3,10 @@ import { expect, vi } from "vitest";
 import { ACTION_TIMEOUT_MS, type Device, type Tab } from "./device.ts";
 
 export const SAVED = "saved on the server";
-/** The status instead of `SAVED` while there is refused work. */
+/** The status instead of `SAVED` while there is work that was set aside. */
 export const REST_SAVED = "all else is saved";
+/** The status while an open text holds refused edits. */
+export const HELD = "not saved";
 export const EDITOR = ".tiptap[contenteditable=true]";
 
 export interface User extends Tab {

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import type { Device } from "./device.ts";
 import { describeInEngines } from "./engines.ts";
 import {
+  HELD,
   REST_SAVED,
   SAVED,
   type User,
@@ -118,7 +119,8 @@ describeInEngines("the notes example", (engine) => {
     await share(ann, "read");
     await bob.device.setOffline(false);
     await shows(bob, "[role=alert]", "Changes not accepted");
-    await expect.poll(status(bob)).toBe(REST_SAVED);
+    await expect.poll(status(bob)).toBe(HELD);
+    expect(await content(bob, ".banner")()).toBeUndefined();
     // His editor keeps its document, and so the text that was set aside.
     expect([await text(ann)(), await text(bob)()].map((shown) => shown?.endsWith(" late"))).toEqual([false, true]);
     await shows(bob, ".tiptap[contenteditable=false]", "");
@@ -177,6 +179,26 @@ describeInEngines("the notes example", (engine) => {
     expect(await databases()).toBe(0);
     await other.close();
     await enter(bob, "bob", "a long password");
+    await openSharedNote(bob);
+    expect(await agreed()).toMatch(/ unsent$/);
+  });
+
+  it("text that was typed offline is offered as a copy if its line has become a heading", async () => {
+    await goOffline(bob);
+    await type(bob, " swallowed");
+    await expect.poll(status(bob)).toBe("offline, saved here");
+    await type(ann, "");
+    await press(ann, "Heading");
+    await shows(ann, ".tiptap h2", " unsent");
+    await expect.poll(status(ann)).toBe(SAVED);
+    await bob.device.setOffline(false);
+    await expect.poll(status(bob)).toBe(REST_SAVED);
+    await review(bob);
+    await shows(bob, "dialog[open] small", "A concurrent change removed the part");
+    await shows(bob, "dialog[open] blockquote", " unsent swallowed");
+    await press(bob, "Keep as my note");
+    await shows(bob, "main", "Share this note");
+    await expect.poll(text(bob)).toMatch(/ swallowed$/);
     await openSharedNote(bob);
     expect(await agreed()).toMatch(/ unsent$/);
   });

@@ -20,7 +20,7 @@ export function App({ workspace }: { workspace: Workspace }) {
   const path = useSyncExternalStore(onHashChange, () => location.hash.slice(1, 100));
   return (
     <div className={path === "" ? "app" : "app has-note"}>
-      <Banner node={workspace.node} />
+      <Banner workspace={workspace} />
       <NoteList workspace={workspace} current={path} />
       <main>
         {path === "" ? (

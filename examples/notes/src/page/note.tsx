@@ -15,6 +15,7 @@ import type { Summary } from "./library.ts";
 import { NoteHeader } from "./note-header.tsx";
 import { Paper } from "./paper.tsx";
 import { Files } from "./picture.tsx";
+import { useHasStorageFailed } from "./status.tsx";
 import { Toolbar } from "./toolbar.tsx";
 import type { Workspace } from "./workspace.ts";
 
@@ -60,9 +61,9 @@ export function Note({ workspace, note, provider }: Props) {
 }
 
 function OpenNote({ workspace, note, provider, editor }: Props & { readonly editor: Editor }) {
-  const { status, isOnline } = useSaveState(workspace.node);
+  const { isOnline } = useSaveState(workspace.node);
   const isReader = provider.mode === "read";
-  const isEditable = status !== "not saved" && !isReader;
+  const isEditable = !useHasStorageFailed(workspace) && !isReader;
   const files = useAttachments(workspace.node, imagesId(note), { bytesMax: IMAGE_BYTES_MAX });
   const adder = useImageAdder(workspace.node, note, editor);
   useEffect(() => {

@@ -12,6 +12,7 @@ import type { Refused } from "./refused.ts";
 import type { Workspace } from "./workspace.ts";
 
 const REASON = "You could no longer edit the note, or it was deleted.";
+const CLASH = "A concurrent change removed the part of the note in which this text was typed.";
 
 interface Props {
   readonly workspace: Workspace;
@@ -60,10 +61,11 @@ function Text({ content }: { content: SetAsideContent }): ReactNode {
   const doc = useMemo(() => setAsideDoc(content), [content]);
   const { title } = summarize(doc);
   const lines = linesOf(doc.getXmlFragment("body"));
+  const isClash = content.writes?.some(({ code }) => code === "clash");
   return (
     <>
       <h3>{title}</h3>
-      <small>{REASON}</small>
+      <small>{isClash ? CLASH : REASON}</small>
       <blockquote tabIndex={0}>{lines.slice(lines.length > 1 ? 1 : 0).join("\n")}</blockquote>
       <Download name={`${title.slice(0, 60)}.txt`} href={textUrl(lines.join("\n"))} />
     </>

@@ -3,9 +3,15 @@ import type { BaseNode } from "coppice";
 import { useLogin, useSaveState } from "coppice/react";
 import { useEffect } from "react";
 import { endSession } from "./session.ts";
+import type { Workspace } from "./workspace.ts";
+
+/** The node is also `not saved` while a text holds refused edits. A table holds none, so only the storage gives it that status. */
+export function useHasStorageFailed({ team }: Workspace): boolean {
+  return useSaveState(team).status === "not saved";
+}
 
 export function SaveStatus({ node }: { node: BaseNode }) {
-  const { status, hasUnsent, setAside } = useSaveState(node);
+  const { status, hasUnsent } = useSaveState(node);
   useEffect(() => {
     const askFirst = (event: Event) => event.preventDefault();
     if (status === "saving") addEventListener("beforeunload", askFirst);
@@ -13,8 +19,8 @@ export function SaveStatus({ node }: { node: BaseNode }) {
   }, [status]);
   let words: string = status;
   if (status === "offline" && hasUnsent) words = "offline, saved here";
-  // The status leaves out the changes that were set aside.
-  if (status === "saved on the server" && setAside > 0) words = "all else is saved";
+  // The line above the status leads to the changes that were set aside.
+  if (status === "set aside") words = "all else is saved";
   return (
     <span role="status" data-status={status}>
       {words}
@@ -23,10 +29,10 @@ export function SaveStatus({ node }: { node: BaseNode }) {
 }
 
 /** What stops the user's work. There is one banner at most, so that a phone has room for the note. */
-export function Banner({ node }: { node: BaseNode }) {
-  const { status } = useSaveState(node);
-  const login = useLogin(node);
-  if (status === "not saved")
+export function Banner({ workspace }: { workspace: Workspace }) {
+  const hasStorageFailed = useHasStorageFailed(workspace);
+  const login = useLogin(workspace.node);
+  if (hasStorageFailed)
     return (
       <div role="alert" className="banner error">
         <span>
