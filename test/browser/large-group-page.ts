@@ -14,5 +14,5 @@ IDBObjectStore.prototype.put = function (value, key) {
 };
 
 const type = lwwMap<Uint8Array>();
-const node = await startPage([type], location.hash.slice(1), "ann");
+const node = await startPage([type], location.hash.slice(1), "ann", "ann");
 Object.assign(globalThis, { written, node, state: saveState(node), map: await node.open("map", type) });

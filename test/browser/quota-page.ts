@@ -10,7 +10,7 @@ function noise(bytes: number): Uint8Array<ArrayBuffer> {
 }
 
 async function start(): Promise<void> {
-  const node = await startPage([...attachmentTypes], location.hash.slice(1), "ann");
+  const node = await startPage([...attachmentTypes], location.hash.slice(1), "ann", "ann");
   const files = await openAttachments(node, ["photos", "ann"]);
   const put = (bytes: number) => files.put(new Blob([noise(bytes)]), { keep: true });
   Object.assign(globalThis, { node, files, put });

@@ -7,5 +7,5 @@ declare global {
   var counter: ReplicaOf<typeof gCounter>;
 }
 
-const node = await startPage([gCounter], location.hash.slice(1), "ann");
+const node = await startPage([gCounter], location.hash.slice(1), "ann", "ann");
 globalThis.counter = await node.open("counter", gCounter);

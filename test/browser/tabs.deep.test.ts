@@ -82,7 +82,7 @@ describeInEngines("tabs", (engine) => {
     expect(device.errors).toEqual([]);
   });
 
-  it("a leader whose page has no table lists the partitions for a guest's tab", async ({ onTestFinished }) => {
+  it("a leader whose page has no table lists the partitions, only for its user's tab", async ({ onTestFinished }) => {
     const [files, device] = [new PageServer(await bundlePage("tabs-page.ts")), await engine.start()];
     onTestFinished(() => device.remove().then(() => files.close()));
     const address = await files.listen();
@@ -99,10 +99,13 @@ describeInEngines("tabs", (engine) => {
     await count(leader);
     await expect.poll(() => leader.evaluate("document.title")).toBe("saved on the server");
 
-    const guest = await device.open(`${address}empty`);
-    const code = JSON.stringify(await bundlePage("guest-table-page.ts"));
+    const second = await device.open(`${address}empty`);
+    const code = JSON.stringify(await bundlePage("table-tab-page.ts"));
     const url = `URL.createObjectURL(new Blob([${code}], { type: "text/javascript" }))`;
-    expect(await guest.evaluate(`import(${url}).then(() => countCards())`)).toBe(2);
+    await second.evaluate(`import(${url}).then(() => true)`);
+    for (const user of ["undefined", '"bob"'])
+      expect(await second.evaluate(`countCards(${user}).catch(({ code }) => code)`)).toBe("INVALID_OPTIONS");
+    expect(await second.evaluate('countCards("ann")')).toBe(2);
     expect(device.errors).toEqual([]);
   });
 

@@ -175,7 +175,7 @@ describe.each([
     const sold = await openTable(a.node, cards);
     const bob = await a.link("bob");
     await Promise.all(["1", "2", "3", "4"].map((id) => bob.send([bobs(id)])));
-    await expect.poll(() => saveState(bob.node).getSnapshot().status, { interval: 2 }).toBe("saved on the server");
+    await expect.poll(() => saveState(bob.node).getSnapshot().status, { interval: 2 }).toBe("set aside");
     expect([sold.size, bob.table.size]).toEqual([2, 2]);
   });
 });

@@ -8,7 +8,7 @@ import type { World } from "./world.ts";
 /** A state is set aside in storage a moment after its writes have left the group. */
 const SET_ASIDE_MS_MAX = 1500;
 
-/** Cuts a client off at a moment when it says "saved on the server", and looks for all its writes there. */
+/** Cuts a client off at a moment when it says "saved on the server" or "set aside", and looks for all its writes there. */
 export async function auditSaved({ servers, history, report }: World, client: Client): Promise<void> {
   if (servers.some(({ node }) => node === undefined) || !client.isSaved()) return;
   client.device.links("partition");

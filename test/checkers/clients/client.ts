@@ -48,6 +48,7 @@ export class Client implements Author {
       types: Object.values(TYPES),
       storage: levelStorage(device.directory),
       ...(hasTabs ? { tabs: sharedTabs({ transport }) } : { transport: transport() }),
+      user: device.name,
       credential: device.credentialMs === undefined ? device.credential() : () => device.credential(),
       now: () => Date.now() + device.clockOffsetMs,
       ...timers,
@@ -89,13 +90,15 @@ export class Client implements Author {
     this.#unconfirmed.push(write);
   }
 
-  /** Whether the status is "saved on the server". It also records what the status promises for the writes so far. */
+  /** Whether the status is "saved on the server" or "set aside". It also records what the status promises for the writes so far. */
   isSaved(): boolean {
-    const status = this.session?.saveState.getSnapshot().status;
-    if (status === undefined) return false;
+    if (this.session === undefined) return false;
+    const { status, setAside } = this.session.saveState.getSnapshot();
     if (status === "not saved") this.#environment.report.violation("ERROR", `${this.name} says "not saved"`);
     if (status !== "saving") this.#settle("stored");
-    if (status !== "saved on the server") return false;
+    if (status !== "saved on the server" && status !== "set aside") return false;
+    if ((status === "set aside") !== setAside > 0)
+      this.#environment.report.violation("ERROR", `${this.name} says "${status}" with ${setAside} states set aside`);
     const writes = this.#unconfirmed.splice(0);
     for (const write of writes) write.confirmedAt = this.#environment.history.tick();
     this.#environment.onConfirmed(writes);

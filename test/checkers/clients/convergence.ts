@@ -7,7 +7,7 @@ import type { World } from "./world.ts";
 /** Agreement must last for so many looks, so that it is no passing state. */
 const CALM_LOOKS = 5;
 
-/** Waits until every client says "saved on the server". It is a violation if one never does. */
+/** Waits until every client says "saved on the server" or "set aside". It is a violation if one never does. */
 export async function awaitSaved(world: World, patienceMs: number, when: string): Promise<void> {
   if (await until(() => areAllSaved(world), patienceMs)) return;
   for (const { name, session } of world.clients.filter((client) => !client.isSaved())) {

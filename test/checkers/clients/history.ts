@@ -32,7 +32,7 @@ export interface Write extends Action {
   readonly tick: number;
   /** `unstored` means that its client was killed while the status was "saving". */
   storage: "saving" | "stored" | "unstored";
-  /** When the status was first "saved on the server" after it; Infinity until then. */
+  /** When the status was first "saved on the server" or "set aside" after it; Infinity until then. */
   confirmedAt: number;
   acknowledgedAt: number;
   /** The code with which it was rejected. */
@@ -44,7 +44,7 @@ export interface Cell extends Place {
   readonly versions: { readonly write: Write; readonly value: CellValue }[];
 }
 
-/** A client said "saved on the server" when the cell had so many versions, and the servers had these values. */
+/** A client said "saved on the server" or "set aside" when the cell had so many versions, and the servers had these values. */
 export interface Claim {
   readonly cell: Cell;
   readonly versions: number;
