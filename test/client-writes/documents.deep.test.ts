@@ -39,7 +39,7 @@ describe.for(SETTINGS)("a value above the limit, in $name, with tabs: $hasTabs",
     await until(() => body.toDelta() as unknown).toEqual([{ insert: "start before with after" }]);
     body.insert(body.length, "!");
     await until(() => stored.value().body).toBe("start before with after!");
-    await until(state).toMatchObject({ ...SAVED, setAside: 1 });
+    await until(state).toMatchObject({ ...SAVED, status: "set aside", setAside: 1 });
     expect(page.contentHash()).toBe(stored.contentHash());
     expect(await client.listSetAside()).toMatchObject([
       { writes: [{ reason: "it is larger than the server accepts" }] },
@@ -56,7 +56,7 @@ describe.for(SETTINGS)("a value above the limit, in $name, with tabs: $hasTabs",
       body.insert(body.length, "!");
       await client.sync();
       await connect(client);
-      await until(state).toMatchObject({ ...SAVED, setAside: round });
+      await until(state).toMatchObject({ ...SAVED, status: "set aside", setAside: round });
       await until(() => [map.size, stored.value().body]).toEqual([0, `start${"!".repeat(round)}`]);
       expect(page.read(({ doc }) => doc)).toBe(body.doc);
       expect(page.contentHash()).toBe(stored.contentHash());
@@ -71,7 +71,7 @@ describe.for(SETTINGS)("a value above the limit, in $name, with tabs: $hasTabs",
     for (const round of [1, 2]) {
       map.set(IMAGE.image, round);
       provider.doc.getText("body").insert(5, "!");
-      await until(state).toMatchObject({ ...SAVED, setAside: round });
+      await until(state).toMatchObject({ ...SAVED, status: "set aside", setAside: round });
       await until(() => [map.size, stored.value().body]).toEqual([0, `start${"!".repeat(round)}`]);
     }
   });
@@ -140,7 +140,7 @@ describe.for(SETTINGS)("without write access, in $name, with tabs: $hasTabs", (s
       await client.sync();
       grant("read");
       await connect(client);
-      await until(state).toMatchObject({ ...SAVED, setAside: 1 });
+      await until(state).toMatchObject({ ...SAVED, status: "set aside", setAside: 1 });
       for (const word of [" two", " three"]) body.insert(body.length, word);
       await stored.mutate(({ doc }) => doc.getText("body").insert(0, "> "));
       await until(() => body.toJSON()).toBe("> start one two three");
@@ -167,7 +167,7 @@ describe.for(SETTINGS)("without write access, in $name, with tabs: $hasTabs", (s
       await until(state).toMatchObject({ ...SAVED, setAside });
     };
     editing.body.insertEmbed(5, IMAGE);
-    await until(state).toMatchObject({ ...SAVED, setAside: 1 });
+    await until(state).toMatchObject({ ...SAVED, status: "set aside", setAside: 1 });
     await refuse(editing, " closed", 2);
     editing.page.close();
     await until(async () => {
@@ -222,18 +222,6 @@ describe.for(PLAIN)("with tabs: $hasTabs", (setting) => {
     expect(stored.value().body).toBe("start a?b");
   });
 
-  it("a reader's edits do not pass to the next user, and the former document reports its edits", async () => {
-    const { body, page, stored, client, login, codes } = await startEditing({ ...setting, level: "read" });
-    body.insert(0, "ann's ");
-    login.user = "bob";
-    client.renewCredential();
-    await until(() => [page.access, page.value().body]).toEqual(["write", "start"]);
-    body.insert(0, "lost ");
-    body.insert(0, "lost ");
-    await page.mutate(({ doc }) => doc.getText("body").insert(0, "bob's "), STORED);
-    expect([stored.value().body, codes()]).toEqual(["bob's start", ["WRITE_REFUSED", "WRITE_REFUSED"]]);
-  });
-
   it("the document outlasts a time without any access if nothing was unsent", async () => {
     const { body, page, stored, grant } = await startEditing(setting);
     grant("none");
@@ -280,7 +268,7 @@ describe.for(PLAIN)("a long offline backlog, with tabs: $hasTabs", (setting) => 
     const restarted = await load();
     await connect(restarted.client);
     await until(() => stored.value().body).toBe(`start${TYPED}`);
-    await until(restarted.state).toMatchObject({ ...SAVED, setAside: 1 });
+    await until(restarted.state).toMatchObject({ ...SAVED, status: "set aside", setAside: 1 });
     expect(stored.status.events).toBeLessThan(5);
     expect(restarted.body.length).toBe(305);
   });

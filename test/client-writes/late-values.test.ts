@@ -2,7 +2,6 @@
 // A client deletes a key, and then reaches only a member that has never seen its value.
 import { createClient, createMemoryNetwork, createNode, lwwMap, memoryStorage } from "coppice";
 import { expect, it } from "vitest";
-import { expectKnownLimit } from "../harness/known-limit.ts";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { onSite } from "./site.ts";
 
@@ -11,8 +10,8 @@ const common = { types: [type], heartbeatMs: 500, syncIntervalMs: 100, onNotice(
 /** A client waits for 60 sync intervals before it rebases. */
 const PATIENCE_MS = 6000;
 
-/** Returns the keys that both members and the client show in the end. */
-function keysAfter(partitionMs: number) {
+/** Returns the outcome of the deletion, and the keys that both members and the client show in the end. */
+function keysAfter(partitionMs: number, way: string) {
   return onSite(async ({ network }) => {
     const members = createMemoryNetwork({ redialMs: [30, 100] });
     const serve = (name: string) =>
@@ -36,7 +35,13 @@ function keysAfter(partitionMs: number) {
     await replica.synced();
     network.partition("ann", "away");
     network.reset("ann", "away");
-    await replica.mutate((map) => map.delete("deleted"));
+    if (way !== "deletes") await replica.mutate((map) => map.set("deleted", 2));
+    const outcome = replica
+      .mutate((map) => map.delete("deleted"), { ack: { replicas: 1 }, timeoutMs: 600_000 })
+      .then(
+        () => "acknowledged",
+        (error) => (error as { code: string }).code,
+      );
     await client.connect("memory:/near");
     await sleep(partitionMs);
     members.heal();
@@ -44,19 +49,21 @@ function keysAfter(partitionMs: number) {
     await sleep(20_000);
     const shown = [away, near, replica].map((each) => Object.keys(each.value()).toSorted().join(" "));
     await Promise.all([client, ...servers].map((node) => node.close()));
-    return shown;
+    return [await outcome, ...shown];
   });
 }
 
-it("a deletion holds if the members meet while the client waits", async () => {
-  expect(await keysAfter(PATIENCE_MS / 3)).toEqual(["kept", "kept", "kept"]);
+const WAYS = ["deletes", "overwrites and deletes"] as const;
+
+it.for(WAYS)("a client that %s a value keeps it deleted if the members meet while it waits", async (way) => {
+  expect(await keysAfter(PATIENCE_MS / 3, way)).toEqual(["acknowledged", "kept", "kept", "kept"]);
 });
 
-// A removal leaves no tombstone, and to wait without a limit would stop the client whenever a member is lost for good.
-// See "Guarantees that Coppice does not give".
-it("known limit: a deleted value returns if the members meet after the client has rebased the deletion", async () => {
-  expectKnownLimit(await keysAfter(5 * PATIENCE_MS), {
-    right: ["kept", "kept", "kept"],
-    today: ["deleted kept", "deleted kept", "deleted kept"],
-  });
+it.for(WAYS)("a client that %s a value sets the deletion aside if the members meet later", async (way) => {
+  expect(await keysAfter(5 * PATIENCE_MS, way)).toEqual([
+    "WRITE_REFUSED",
+    "deleted kept",
+    "deleted kept",
+    "deleted kept",
+  ]);
 });

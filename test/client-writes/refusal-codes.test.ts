@@ -89,7 +89,7 @@ describe.each(["client", "tab"])("a %s", { tags: "deep" }, (kind) => {
     const put = () => files.put(new Blob([new Uint8Array(1_000_000)]));
     const [{ id }] = [await put(), await put()];
     await connect();
-    await expect.poll(() => state(), SOON).toMatchObject({ status: "saved on the server", setAside: 2 });
+    await expect.poll(() => state(), SOON).toMatchObject({ status: "set aside", setAside: 2 });
     expect((await node.listSetAside()).length).toBeGreaterThan(5);
     for (const below of [[id], [id, 2]]) expect(state([domain, "photos", ...below]).setAside).toBe(1);
   });
@@ -100,7 +100,7 @@ describe.each(["client", "tab"])("a %s", { tags: "deep" }, (kind) => {
     for (const last of [0, 1, "manifest"]) await write(node, ["public", id, last]);
     await write(node, ["public", "other", "index"]);
     await connect();
-    await expect.poll(() => state(), SOON).toMatchObject({ status: "saved on the server", setAside: 4 });
+    await expect.poll(() => state(), SOON).toMatchObject({ status: "set aside", setAside: 4 });
   });
 
   test("has an obstacle for a group above clientSelectionsMax", async () => {

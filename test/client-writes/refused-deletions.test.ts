@@ -275,7 +275,7 @@ it("a deletion sets the unsent writes of another user aside", async () => {
     await ann.cards.put(row("p2"));
     await site.close("ann");
     site.network.heal();
-    const bob = await site.open("ann", { credential: "bob" });
+    const bob = await site.openShared("ann", "bob");
     await sleep(3000);
     await bob.node.delete(P);
     await site.rest();
@@ -289,7 +289,7 @@ it("a transaction does not count in part after another user has deleted one of i
     await transact(() => [ann.cards.put(row("p2")), ann.cards.put(row("q2"))]);
     await site.close("ann");
     site.network.heal();
-    await (await site.open("ann", { credential: "bob" })).node.delete(P);
+    await (await site.openShared("ann", "bob")).node.delete(P);
     await sleep(3000);
     const again = await site.open("ann");
     expect([await site.rest(), rowsOf(site.server), await listed(again)]).toEqual([true, ["q.1"], ["p.2", "q.2"]]);
@@ -311,20 +311,6 @@ it("a transaction does not count in part if the server takes long to refuse the 
     await site.serve();
   };
   expect(await outcomeOf(false, write)).toEqual(["p.1 q.1", "p.2 q.2"]);
-});
-
-it("another user's write that has arrived is not listed after a refused deletion", async () => {
-  await withRows(true, async (site, ann) => {
-    void ann.cards.put(row("p2"));
-    await sleep(15);
-    site.network.partition("ann", "server");
-    site.isOffline = true;
-    const bob = await site.open("ann", { credential: "bob" });
-    await bob.node.delete(P);
-    site.network.heal();
-    await bob.node.connect(SERVER);
-    expect([await site.rest(), rowsOf(site.server), await listed(bob)]).toEqual([true, ["p.1", "p.2", "q.1"], []]);
-  });
 });
 
 it.for([true, false])(
@@ -385,22 +371,6 @@ it("a replaceAll stays set aside if the page ends between the rollback and its u
     });
 });
 
-it("the writes before a renewed credential may be another user's", async () => {
-  await withRows(false, async (site) => {
-    let user = "ann";
-    const device = await site.open("ann", { credential: () => user });
-    await site.rest();
-    site.network.partition("ann", "server");
-    await device.cards.put(row("p2"));
-    user = "bob";
-    device.node.renewCredential();
-    await device.node.delete(P);
-    site.network.heal();
-    await device.node.connect(SERVER);
-    expect([await site.rest(), rowsOf(site.server), await listed(device)]).toEqual([true, ["q.1"], ["p.2"]]);
-  });
-});
-
 it.for([true, false])("a user who has lost all access learns whether the write had arrived: %s", async (arrives) => {
   await withRows(false, async (site, ann) => {
     if (!arrives) site.network.partition("ann", "server");
@@ -450,44 +420,27 @@ it.for([
   expect(await outcomeOf(false, write)).toEqual(["p.1 q.1", aside]);
 });
 
-it.for([false, true])(
-  "a deletion waits for its user if the next may not read the group, and writes: %s",
-  async (writes) => {
-    await withRows(true, async (site, ann) => {
-      site.network.partition("ann", "server");
-      await ann.cards.put(row("p2"));
-      await ann.node.delete(P);
-      await site.close("ann");
-      site.access = { identify: (id) => ({ id, rules: { delete: [id === "ann" ? ["cards"] : ["cards", "q"]] } }) };
-      await site.serve();
-      site.isOffline = true;
-      const bob = await site.open("ann", { credential: "bob" });
-      if (writes) await (await openTable(bob.node, CARDS, { partition: "p", recreate: true })).put(row("p3"));
-      site.network.heal();
-      site.isOffline = false;
-      await bob.node.connect(SERVER);
-      await sleep(10_000);
-      await bob.cards.replaceAll([row("q2")]);
-      await sleep(10_000);
-      expect([rowsOf(site.server), await bob.node.listSetAside()]).toEqual([["p.1", "q.2"], []]);
-      const again = await site.open("ann");
-      expect([await site.rest(), rowsOf(again)]).toEqual([true, ["p.1", "q.2"]]);
-      expect(await listed(again)).toEqual(writes ? ["p.2", "p.3"] : ["p.2"]);
-    });
-  },
-);
-
-// The deletion is rolled back, because it must not count under the next user's rights. It has erased the parts of moves
-// that remove rows, so their other parts are set aside. If that user may not read the group, the deletion waits,
-// because a rollback would show the state.
-it("the next user's recreation does not make the deletion count", async () => {
-  const write = async (ann: Device, site: Site) => {
+it("a deletion in a shared storage waits for its user if the next may not read the group", async () => {
+  await withRows(true, async (site, ann) => {
+    site.network.partition("ann", "server");
+    await ann.cards.put(row("p2"));
     await ann.node.delete(P);
-    const bob = await site.open("ann", { credential: "bob" });
-    await (await openTable(bob.node, CARDS, { partition: "p", recreate: true })).put(row("p3"));
-    return bob;
-  };
-  expect(await outcomeOf(false, write)).toEqual(["p.1 q.1", "p.3"]);
+    await site.close("ann");
+    site.access = { identify: (id) => ({ id, rules: { delete: [id === "ann" ? ["cards"] : ["cards", "q"]] } }) };
+    await site.serve();
+    site.isOffline = true;
+    const bob = await site.openShared("ann", "bob");
+    site.network.heal();
+    site.isOffline = false;
+    await bob.node.connect(SERVER);
+    await sleep(10_000);
+    await bob.cards.replaceAll([row("q2")]);
+    await sleep(10_000);
+    expect([rowsOf(site.server), await bob.node.listSetAside()]).toEqual([["p.1", "q.2"], []]);
+    const again = await site.open("ann");
+    expect([await site.rest(), rowsOf(again)]).toEqual([true, ["p.1", "q.2"]]);
+    expect(await listed(again)).toEqual(["p.2"]);
+  });
 });
 
 it.for([

@@ -2,7 +2,6 @@
 import {
   boundedCounter,
   createNode,
-  checkValue,
   createUndoManager,
   gCounter,
   orMap,
@@ -175,7 +174,7 @@ it("a move does not count if its user may no longer delete its origin, and has c
   }));
 
 /** Both users have written to groups of their own, and Ann has deleted one. Returns who has sent what after the restore. */
-async function shareStorage(site: Site, logins: readonly string[], restarts: boolean): Promise<string[]> {
+async function shareStorage(site: Site, logins: readonly string[]): Promise<string[]> {
   const sent = new Set<string>();
   site.access = {
     // Any user with the level `delete` repeats a lost deletion of which the client knows.
@@ -185,12 +184,9 @@ async function shareStorage(site: Site, logins: readonly string[], restarts: boo
   await site.serve();
   await site.server.cards.put({ board: "old", id: "x" });
   const backup = await site.backup("server");
-  let user = "ann";
-  let { node } = await site.open("device", { credential: () => user });
+  let { node } = await site.open("device", { user: "ann", credential: "ann" });
   const logIn = async (name: string): Promise<void> => {
-    user = name;
-    if (restarts) ({ node } = await site.open("device", { credential: () => name }));
-    else node.renewCredential();
+    ({ node } = await site.openShared("device", name));
     await node.connect(SERVER);
     await sleep(3000);
   };
@@ -208,12 +204,10 @@ async function shareStorage(site: Site, logins: readonly string[], restarts: boo
   return [...sent].sort();
 }
 
-it.for(["ann bob", "bob ann"].flatMap((logins) => [false, true].map((restarts) => ({ logins, restarts }))))(
-  "each user of a shared storage sends their own retained writes: $logins, restart: $restarts",
-  ({ logins, restarts }) =>
-    onSite(async (site) =>
-      expect(await shareStorage(site, logins.split(" "), restarts)).toEqual(["ann ann", "ann old", "bob bob"]),
-    ),
+it.for(["ann bob", "bob ann"])("each user of a shared storage sends their own retained writes: %s", (logins) =>
+  onSite(async (site) =>
+    expect(await shareStorage(site, logins.split(" "))).toEqual(["ann ann", "ann old", "bob bob"]),
+  ),
 );
 
 it.for([
@@ -294,45 +288,6 @@ it("an update on a restored device does not insert a row whose move is lost", ()
     await ann.node.connect(SERVER);
     expect(await site.rest()).toBe(true);
     expect(rowsOf(site.server)).toEqual(["p.x", "q.y"]);
-  }));
-
-it("sends no confirmed write under the next user, although a restart has made it owed again", () =>
-  onSite(async (site) => {
-    const senders: string[] = [];
-    await site.serve();
-    const backup = await site.backup("server");
-    let user = "ann";
-    const options = { credential: () => user, idleGraceMs: 10, limits: { idleBytesMax: 1 } };
-    const { node } = await site.open("device", options);
-    for (user of ["ann", "bob", "ann"]) {
-      node.renewCredential();
-      await sleep(3000);
-      const log = await node.open(["values", "shared"], LOG);
-      if (log.value().length === 1) await node.disconnect("server");
-      await log.mutate((entries) => entries.append(user));
-      const isFirst = log.value().length === 1;
-      log.close();
-      await sleep(3000);
-      if (!isFirst) continue;
-      // Taking the write back puts it into the journal after a snapshot.
-      await site.serve(backup);
-      await sleep(3000);
-      await node.connect(SERVER);
-      await sleep(3000);
-    }
-    await site.close("device");
-    const check = checkValue(["values", "shared"], LOG, ({ user: { id }, after }) => {
-      senders.push(`${id} ${after?.at(-1)}`);
-      return undefined;
-    });
-    site.access = { checks: [check] };
-    await site.serve(backup);
-    for (user of ["bob", "ann"]) {
-      await site.open("device", options);
-      await sleep(9000);
-    }
-    expect(senders).toContain("bob bob");
-    expect(senders.filter((sender) => sender === "bob ann" || sender === "ann bob")).toEqual([]);
   }));
 
 it.for(["updates", "deletes", "moves"].flatMap((write) => ["step", "undo"].map((last) => ({ write, last }))))(
@@ -442,7 +397,7 @@ it.for([false, true])(
     onSite(async (site) => {
       await site.serve();
       await site.server.cards.put({ board: "p", id: "x", n: 5 });
-      const ann = await site.open("device", { credential: "ann" });
+      const ann = await site.open("device", { user: "ann", credential: "ann" });
       await site.rest();
       await ann.node.disconnect("server");
       void ann.cards.update(["p", "x"], { title: "bad" });
@@ -457,14 +412,14 @@ it.for([false, true])(
       await site.close("device");
       site.disks.set("device", backup);
       site.isOffline = true;
-      const offline = await site.open("device", { credential: "ann" });
+      const offline = await site.open("device", { user: "ann", credential: "ann" });
       await sleep(600);
       if (hasUnsent) await offline.cards.put({ board: "p", id: "z" });
       site.isOffline = false;
-      const bob = await site.open("device", { credential: "bob" });
+      const bob = await site.openShared("device", "bob");
       await sleep(5000);
       expect(bob.cards.get(["p", "x"])?.n).toBe(15);
-      const again = await site.open("device", { credential: "ann" });
+      const again = await site.openShared("device", "ann");
       expect(await site.rest()).toBe(true);
       for (const device of [again, site.server])
         expect([device.cards.get(["p", "x"])?.n, rowsOf(device)]).toEqual([

@@ -143,7 +143,8 @@ function outcomeOf(kind: string, meanwhile?: Meanwhile) {
     const shown = [away, near, replica].map((each) => names(each.value()).toSorted().join(" "));
     const { status } = saveState(client).getSnapshot();
     await Promise.all([client, ...servers].map((node) => node.close()));
-    expect([status, new Set(shown).size]).toEqual(["saved on the server", 1]);
+    // The client has kept its state with the value that its server lacked.
+    expect([status, new Set(shown).size]).toEqual(["set aside", 1]);
     return shown[0];
   });
 }

@@ -3,6 +3,7 @@ import { createClient, createMemoryNetwork, createNode, gCounter, orLog, pnCount
 import { checkRows, defineTable, openTable, unchecked } from "coppice/collections";
 import { sharedTabs } from "coppice/tabs";
 import { SimulatedDisk } from "coppice/testing";
+import { shareWith } from "@coppice/replication/testing";
 import { inVirtualTime, sleep } from "../simulation/fleet/virtual-time.ts";
 
 export const CARDS = defineTable({
@@ -27,6 +28,9 @@ export interface Device {
 /** A client waits six seconds for absent authors. */
 const COMMON = { types: [CARDS.type, gCounter, LOG, BOTH], heartbeatMs: 500, syncIntervalMs: 100 };
 export const SERVER = "memory:/server";
+
+const isGuest = ({ credential }: { credential?: unknown }): boolean =>
+  Array.isArray(credential) && credential.length === 0;
 
 export class Site {
   /** False gives the next server a member transport. */
@@ -89,7 +93,7 @@ export class Site {
       types: this.types,
       storage: this.#diskOf(name).backend(),
       tabs: sharedTabs({ transport: () => this.network.transport(name) }),
-      user: name,
+      ...(!isGuest(options) && { user: name }),
       credential: name,
       onNotice() {},
       ...options,
@@ -107,7 +111,7 @@ export class Site {
       types: this.types,
       storage: this.#diskOf(name).backend(),
       transport: this.network.transport(name),
-      user: name,
+      ...(!isGuest(options) && { user: name }),
       credential: name,
       onNotice: ({ code, message }) => void this.notices.push(`${name} ${code} ${message}`),
       ...options,
@@ -115,6 +119,13 @@ export class Site {
     this.#devices.set(name, node);
     if (!this.isOffline) await node.connect(SERVER);
     return { node, cards: await openCards(node) };
+  }
+
+  /** The same as another user, on a storage that was shared under release 0.6.0. */
+  async openShared(name: string, user: string): Promise<Device> {
+    await this.close(name);
+    await shareWith(this.#diskOf(name).backend(), user);
+    return await this.open(name, { user, credential: user });
   }
 
   async close(...names: string[]): Promise<void> {

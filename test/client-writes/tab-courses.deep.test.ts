@@ -21,6 +21,8 @@ interface Write {
   outcome?: string;
 }
 
+const finalStatusOf = ({ node }: Device) =>
+  saveState(node).getSnapshot().setAside > 0 ? "set aside" : "saved on the server";
 const statusOf = ({ node }: Device): string => saveState(node).getSnapshot().status;
 const ignore = (): void => {};
 
@@ -92,7 +94,7 @@ class Course {
     this.#delayMs = 0;
     for (let round = 0, quiet = 0; round < 120 && quiet < 6; round++, await sleep(500)) {
       if (this.tabs.some((tab) => statusOf(tab) === "offline")) this.#connect();
-      quiet = this.tabs.every((tab) => statusOf(tab) === "saved on the server") ? quiet + 1 : 0;
+      quiet = this.tabs.every((tab) => statusOf(tab) === finalStatusOf(tab)) ? quiet + 1 : 0;
     }
   }
 
@@ -171,6 +173,6 @@ it.for([...new Set([...FAILED_CLOSES, ...seeds(8)])])("each write counts once or
     );
     await Promise.allSettled([...tabs, site.server].map(({ node }) => node.close()));
     expect(faults).toEqual([]);
-    expect(ends).toEqual(tabs.map(() => ["saved on the server", rows]));
+    expect(ends).toEqual(tabs.map((tab) => [finalStatusOf(tab), rows]));
   }, seed),
 );

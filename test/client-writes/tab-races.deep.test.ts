@@ -1,6 +1,6 @@
 // A follower tab writes while its leader rebases. Its writes must fare as if they had reached the leader before that.
 import { createUndoManager } from "coppice";
-import { checkRows, transact } from "coppice/collections";
+import { transact } from "coppice/collections";
 import { yjsDoc } from "coppice/yjs";
 import { expect, it } from "vitest";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
@@ -300,209 +300,6 @@ it("a tab writes to a partition that was created again and is empty", () =>
     expect(rowsOf(site.server)).toEqual(["p.y"]);
   }));
 
-// A tab names the owner of its writes only at `renewCredential`, and when it is hidden or frozen. Only the leader reads the
-// source of credentials, so a write in the channel has no order against a change of it. Naming the last reported owner on
-// every write would give the next user's first writes to the former one. The option `user` avoids both mistakes.
-it.for([false, true])("renewCredential divides a tab's writes between two users; a commit is open: %s", (isOpen) =>
-  onSite(async (site) => {
-    using channels = slowChannels();
-    let user = "ann";
-    await site.serve();
-    await site.server.cards.putAll(["p", "q", "r"].map((board) => ({ board, id: "w" })));
-    const leader = await site.openTab("device", { credential: () => user });
-    const { node, cards } = await site.openTab("device", { credential: () => user });
-    const signIn = (name: string): void => {
-      user = name;
-      node.renewCredential();
-    };
-    const written = (): string[] => rowsOf(site.server).filter((row) => !row.endsWith("w"));
-    await site.rest();
-    await leader.node.disconnect("server");
-    if (isOpen) channels.hold(1);
-    void cards.put({ board: "p", id: "first" });
-    await sleep(10);
-    void transact(() => void ["p", "q"].map((board) => cards.put({ board, id: "ann" })));
-    signIn("bob");
-    void cards.put({ board: "r", id: "bob" });
-    await sleep(10);
-    channels.release();
-    await sleep(100);
-    await leader.node.connect(SERVER);
-    await sleep(2000);
-    expect(written()).toEqual(["r.bob"]);
-    signIn("ann");
-    expect(await site.rest()).toBe(true);
-    expect(written()).toEqual(["p.ann", "p.first", "q.ann", "r.bob"]);
-  }),
-);
-
-it.for(["visibilitychange", "freeze"])("a tab's writes before %s keep their user when another tab signs in", (type) =>
-  onSite(async (site) => {
-    using _ = slowChannels();
-    let user = "ann";
-    await site.serve();
-    await site.server.cards.put({ board: "p", id: "w" });
-    const leader = await site.openTab("device", { credential: () => user });
-    const document = new EventTarget();
-    const restore = replaceGlobals({ document });
-    const { cards } = await site.openTab("device", { credential: () => user }).finally(restore);
-    const signIn = (name: string): void => {
-      user = name;
-      leader.node.renewCredential();
-    };
-    await site.rest();
-    await leader.node.disconnect("server");
-    void cards.put({ board: "p", id: "x" });
-    document.dispatchEvent(new Event(type));
-    signIn("bob");
-    await sleep(100);
-    await leader.node.connect(SERVER);
-    await sleep(2000);
-    expect(rowsOf(site.server)).toEqual(["p.w"]);
-    signIn("ann");
-    expect(await site.rest()).toBe(true);
-    expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
-  }),
-);
-
-it.for([
-  { delay: "a change of leader", next: "bob" },
-  { delay: "a change of leader", next: "ann" },
-  { delay: "a reset", next: "bob" },
-  { delay: "a reset", next: "ann" },
-])("a write keeps its user if $delay delays it until $next has signed in", ({ delay, next }) =>
-  onSite(async (site) => {
-    using channels = slowChannels();
-    let user = "ann";
-    await site.serve();
-    await site.server.cards.put({ board: "p", id: "w" });
-    const leader = await site.openTab("device", { credential: () => user });
-    const { node, cards } = await site.openTab("device", { credential: () => user });
-    const signIn = (name: string): void => {
-      user = name;
-      node.renewCredential();
-    };
-    await site.rest();
-    channels.hold(1);
-    if (delay === "a reset") void leader.cards.put({ board: "p", id: "y", title: "bad" });
-    await sleep(500);
-    void cards.put({ board: "p", id: "x" });
-    signIn(next);
-    await sleep(100);
-    if (delay === "a reset") channels.release();
-    else {
-      channels.drop();
-      await site.close("device 0");
-      await sleep(100);
-      await node.connect(SERVER);
-    }
-    await sleep(2000);
-    expect(rowsOf(site.server)).toEqual(next === "ann" ? ["p.w", "p.x"] : ["p.w"]);
-    signIn("ann");
-    expect(await site.rest()).toBe(true);
-    expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
-  }),
-);
-
-it("a large write keeps its user when its tab signs in as another", () =>
-  onSite(async (site) => {
-    using _ = slowChannels();
-    let user = "ann";
-    await site.serve();
-    await site.server.cards.put({ board: "p", id: "w" });
-    const { node, cards } = await site.openTab("device", { credential: () => user });
-    await site.rest();
-    await node.disconnect("server");
-    void cards.put({ board: "p", id: "x", title: "x".repeat(300_000) });
-    user = "bob";
-    node.renewCredential();
-    await node.connect(SERVER);
-    await sleep(2000);
-    expect(rowsOf(site.server)).toEqual(["p.w"]);
-    user = "ann";
-    node.renewCredential();
-    expect(await site.rest()).toBe(true);
-    expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
-  }));
-
-it.for([
-  { delay: "a change of leader", board: "q" },
-  { delay: "a reset", board: "q" },
-  { delay: "a reset", board: "p" },
-])("a write to $board after a login is the new user's, if $delay delays it", ({ delay, board }) =>
-  onSite(async (site) => {
-    using channels = slowChannels();
-    let user = "ann";
-    const senders = new Set<string>();
-    site.access = { checks: [checkRows(CARDS, (row) => void senders.add(`${row.after?.id} by ${row.user.id}`))] };
-    await site.serve();
-    await site.server.cards.putAll(["p", "q"].map((each) => ({ board: each, id: "w" })));
-    const leader = await site.openTab("device", { credential: () => user });
-    const document = new EventTarget();
-    const restore = replaceGlobals({ document });
-    const { node, cards } = await site.openTab("device", { credential: () => user }).finally(restore);
-    const signIn = (name: string): void => {
-      user = name;
-      node.renewCredential();
-    };
-    await site.rest();
-    channels.hold(1);
-    for (const each of delay === "a reset" ? ["p", "q"] : [])
-      void leader.cards.put({ board: each, id: "y", title: "bad" });
-    await sleep(500);
-    void cards.put({ board: "p", id: "ann" });
-    signIn("bob");
-    void cards.put({ board, id: "bob" });
-    document.dispatchEvent(new Event("visibilitychange"));
-    await sleep(100);
-    if (delay === "a reset") channels.release();
-    else {
-      channels.drop();
-      await site.close("device 0");
-      await sleep(100);
-      await node.connect(SERVER);
-    }
-    await sleep(3000);
-    signIn("ann");
-    expect(await site.rest()).toBe(true);
-    // In one group, the former user's write gives way.
-    expect([...senders]).toEqual(board === "p" ? ["bob by bob"] : ["bob by bob", "ann by ann"]);
-    const listed = (await node.listSetAside()).flatMap(({ writes = [] }) => writes).flatMap(({ keys }) => keys);
-    expect(listed.filter((key) => key.includes("ann"))).toHaveLength(board === "p" ? 1 : 0);
-  }),
-);
-
-it("a login counts although its tab has not heard of the new leader yet", () =>
-  onSite(async (site) => {
-    using channels = slowChannels();
-    let user = "ann";
-    const senders = new Set<string>();
-    site.access = { checks: [checkRows(CARDS, (row) => void senders.add(`${row.after?.id} by ${row.user.id}`))] };
-    await site.serve();
-    await site.server.cards.putAll(["p", "q"].map((board) => ({ board, id: "w" })));
-    await site.openTab("device", { credential: () => user });
-    const next = await site.openTab("device", { credential: () => user });
-    const { node, cards } = await site.openTab("device", { credential: () => user });
-    const signIn = (name: string): void => {
-      user = name;
-      node.renewCredential();
-    };
-    await site.rest();
-    channels.hold(2);
-    await site.close("device 0");
-    await next.node.connect(SERVER);
-    await sleep(500);
-    void cards.put({ board: "p", id: "ann" });
-    signIn("bob");
-    void cards.put({ board: "q", id: "bob" });
-    await sleep(100);
-    channels.release();
-    await sleep(2000);
-    signIn("ann");
-    expect(await site.rest()).toBe(true);
-    expect([...senders].toSorted()).toEqual(["ann by ann", "bob by bob"]);
-  }));
-
 it.for(["accepted", "refused"])(
   "a hidden tab's late write is sent after its opaque token was %s and replaced",
   (fate) =>
@@ -537,61 +334,6 @@ it.for(["accepted", "refused"])(
     }),
 );
 
-it("the first write after an offline takeover keeps its user if another signs in at once", () =>
-  onSite(async (site) => {
-    using _ = slowChannels();
-    let user = "ann";
-    await site.serve();
-    await site.server.cards.put({ board: "p", id: "w" });
-    await site.openTab("device", { credential: () => user });
-    const { node, cards } = await site.openTab("device", { credential: () => user });
-    const signIn = (name: string): void => {
-      user = name;
-      node.renewCredential();
-    };
-    await site.rest();
-    await site.close("device 0");
-    await sleep(500);
-    void cards.put({ board: "p", id: "x" });
-    signIn("bob");
-    await node.connect(SERVER);
-    await sleep(2000);
-    expect(rowsOf(site.server)).toEqual(["p.w"]);
-    signIn("ann");
-    expect(await site.rest()).toBe(true);
-    expect(rowsOf(site.server)).toEqual(["p.w", "p.x"]);
-  }));
-
-it.for(["reconnects", "signs in too"])("a write before a login keeps its user if the leader %s first", (step) =>
-  onSite(async (site) => {
-    using channels = slowChannels();
-    let user = "ann";
-    const senders = new Set<string>();
-    site.access = { checks: [checkRows(CARDS, (row) => void senders.add(row.user.id))] };
-    await site.serve();
-    await site.server.cards.put({ board: "p", id: "w" });
-    const leader = await site.openTab("device", { credential: () => user });
-    const { node, cards } = await site.openTab("device", { credential: () => user });
-    const signIn = (name: string): void => {
-      user = name;
-      node.renewCredential();
-    };
-    await site.rest();
-    await leader.node.disconnect("server");
-    channels.hold(1);
-    void cards.put({ board: "p", id: "x" });
-    signIn("bob");
-    if (step === "signs in too") leader.node.renewCredential();
-    await leader.node.connect(SERVER);
-    await sleep(500);
-    channels.release();
-    await sleep(2000);
-    signIn("ann");
-    expect(await site.rest()).toBe(true);
-    expect([...senders]).toEqual(["ann"]);
-  }),
-);
-
 it.for(["read", "write"])(
   "a write that was passed on ahead of its commit and set aside stays so under a new leader, at the level %s",
   (later) =>
@@ -607,7 +349,9 @@ it.for(["read", "write"])(
       await site.server.cards.putAll(["p", "q"].map((board) => ({ board, id: "w" })));
       await site.openTab("device");
       const next = await site.openTab("device");
-      const { node, cards } = await site.openTab("device");
+      const document = new EventTarget();
+      const restore = replaceGlobals({ document });
+      const { node, cards } = await site.openTab("device").finally(restore);
       await site.rest();
       channels.hold(2);
       // Its commit gets no answer, so the next one waits.
@@ -615,7 +359,7 @@ it.for(["read", "write"])(
       await sleep(10);
       const write = transact(() => void cards.put({ board: "p", id: "x" }), CONFIRMED);
       const outcome = Promise.resolve(write).catch(({ code }) => code);
-      node.renewCredential();
+      document.dispatchEvent(new Event("visibilitychange"));
       grant("read");
       for (let sent = 0; sent < 10; sent++) channels.step();
       await sleep(1000);

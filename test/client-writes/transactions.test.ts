@@ -70,8 +70,8 @@ async function start() {
       network.heal("ann", "server");
       network.reset("ann", "server");
       await expect
-        .poll(() => [saveState(ann).getSnapshot().status, show(served, servedLog), show(table, log)])
-        .toEqual(["saved on the server", rows, rows]);
+        .poll(() => [saveState(ann).getSnapshot(), show(served, servedLog), show(table, log)])
+        .toEqual([expect.objectContaining({ isOnline: true, hasUnsent: false }), rows, rows]);
     },
     [Symbol.asyncDispose]: () => ann.close().then(() => server.close()),
   };

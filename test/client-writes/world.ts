@@ -232,8 +232,8 @@ export class World {
   #unrest(): string | undefined {
     const server = this.serverItems;
     for (const { node, items } of this.pages) {
-      const { status } = saveState(node).getSnapshot();
-      if (status !== "saved on the server") return `the save state stays "${status}"`;
+      const { status, setAside } = saveState(node).getSnapshot();
+      if (status !== (setAside > 0 ? "set aside" : "saved on the server")) return `the save state stays "${status}"`;
       if (items.size !== server.size || formatState(stateOf(items)) !== formatState(stateOf(server)))
         return "the device and the server have different rows";
     }

@@ -50,7 +50,7 @@ test.for([
   text.insert(text.length, " typed");
   const ended = new Promise((resolve) => provider.once(isRestored ? "replaced" : "sync", () => resolve(0)));
   provider.connect();
-  await (await client.open(NOTE, note)).synced();
+  await (await client.open(NOTE, note)).synced().catch(({ code }) => expect(code).toBe("NOT_READY"));
   expect(copy.value().body).toBe("");
   await client.connect("memory:/server");
   await ended;

@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { shareWith } from "./testing/shared-storage.ts";
 import { Application } from "./roles/client/clients.test-support.ts";
 import { type BaseNode, checkEntries, createNode, inspect } from "./index.ts";
 import { internalsOf } from "./internal.ts";
@@ -111,7 +112,7 @@ test("a document waits for the budget", async () => {
   await expect.poll(first(ann)).toMatchObject({ unsent: 1, waitingFor: "budget" });
 });
 
-test("the writes of another user wait for that user", async () => {
+test("the writes of another user in a shared storage wait for that user", async () => {
   const storage = stored();
   await using app = new Application();
   await app.server();
@@ -122,6 +123,7 @@ test("the writes of another user wait for that user", async () => {
   await ann.disconnect(ann.peers()[0]?.id as never);
   await replica.mutate((m) => m.set("a", "1"));
   await app.stop("ann");
+  await shareWith(storage().storage, "bob");
   // The name of the device stays the same.
   const bob = await app.client("ann", { ...storage(), user: "bob", credential: "bob" });
   await expect.poll(first(bob)).toMatchObject({ unsent: 1, waitingFor: "another user" });

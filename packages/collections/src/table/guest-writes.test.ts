@@ -43,7 +43,7 @@ it.for([
     onNotice: () => {},
   });
   await ann.connect("memory:/server");
-  await expect.poll(() => saveState(ann).getSnapshot().status).toBe("saved on the server");
+  await expect.poll(() => saveState(ann).getSnapshot()).toMatchObject({ isOnline: true, hasUnsent: false });
   for (const node of [server, ann])
     expect(Array.from((await openTable(node, cards)).rows(), ({ board }) => board)).toEqual(boards);
   expect(await ann.listSetAside()).toHaveLength(setAside);

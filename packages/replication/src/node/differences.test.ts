@@ -36,7 +36,7 @@ class Pair extends Application {
   async reader(options: NodeOptions = {}): Promise<BaseNode> {
     await this.stop("reader");
     const own = { types: [this.#kind.type], storage: this.#disks.reader.backend(), ...UNTIMED, ...options };
-    return await this.start("reader", [], this.#role === "client" ? { ...own, credential: "ann" } : own);
+    return await this.start("reader", [], this.#role === "client" ? { ...own, user: "ann", credential: "ann" } : own);
   }
 
   /** Links the reader until it has a key; returns the bytes that it has received. */

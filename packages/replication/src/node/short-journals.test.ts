@@ -151,7 +151,8 @@ describe("a page with a save state", () => {
 
     // A copy of the disk, since a page gets no time to close its node.
     const reloadedDisk = disk.clone();
-    const reload = () => start(reloadedDisk, { credential: "ann", transport: createMemoryNetwork().transport("ann") });
+    const reload = () =>
+      start(reloadedDisk, { user: "ann", credential: "ann", transport: createMemoryNetwork().transport("ann") });
     await using reloaded = await reload();
     expect(status(reloaded).hasUnsent).toBe(false);
     expect(await keysOf(reloaded, map)).toContain("edit9");

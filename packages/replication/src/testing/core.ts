@@ -22,3 +22,4 @@ export { retrySoon } from "../clients/protocol/writes/group-writes.ts";
 export { mayOpen } from "../clients/protocol/writes/storage-user.ts";
 export { writeNumber } from "../clients/common/write-ids.ts";
 export { Sketch } from "../core/wire/sketch.ts";
+export { shareWith } from "./shared-storage.ts";

@@ -53,23 +53,6 @@ describe("a long queue", { tags: "deep" }, () => {
     expect(await heldThen).toBe(COUNT + 1);
   });
 
-  test("waits for its user while another is signed in", async () => {
-    const { server, client } = stage();
-    const hub = await server();
-    let device = await client("ann");
-    await device.disconnect();
-    const { file, ref } = await queue(device);
-    await device.node.close();
-    device = await client("ann", { credential: "bob" });
-    const own = await device.files.put(fileOf(PART));
-    await expect.poll(() => hub.node.group([...PREFIX, own.id, 0])?.events, PATIENT).toBe(1);
-    expect([...hub.node.groups({ within: [[...PREFIX, ref.id]] })].filter(({ events }) => events > 0)).toEqual([]);
-    await device.node.close();
-    device = await client("ann");
-    await device.files.uploaded(ref);
-    expect(await same(hub.files.blob(ref), file)).toBe(true);
-  });
-
   test("of encrypted parts waits above the budget, says why, and can be deleted", async () => {
     const { server, client, users } = stage();
     users.set("ann", { budget: { bytesMax: 3.5 * PART } });

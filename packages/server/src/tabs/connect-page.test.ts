@@ -5,7 +5,7 @@ const url = "wss://127.0.0.1:1/v1/link";
 
 test.for([
   { options: {}, remedy: "needs the option user" },
-  { options: { credential: [] }, remedy: "for a guest, pass no user" },
+  { options: { credential: [] }, remedy: "for a guest, pass credential: []" },
   { options: { url }, remedy: "needs a storage" },
   { options: { url, user: "ann" }, remedy: "needs a storage" },
 ])("there is no default storage that users or servers would share: $options", async ({ options, remedy }) => {

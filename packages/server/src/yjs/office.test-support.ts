@@ -35,7 +35,6 @@ export class Office implements AsyncDisposable {
   declare server: Node;
   readonly #network = createMemoryNetwork();
   readonly #devices = new Map<string, BaseNode>();
-  readonly #logins = new Map<string, string>();
 
   static async start(...others: readonly AnyCrdtType[]): Promise<Office> {
     const office = new Office();
@@ -65,7 +64,7 @@ export class Office implements AsyncDisposable {
       types: [type],
       storage: memoryStorage(),
       transport: this.#network.transport(user),
-      credential: () => this.#logins.get(user) ?? user,
+      credential: user,
       onNotice: ({ code, message }) => this.notices.push(`${user} ${code}: ${message}`),
     });
     this.#devices.set(user, node);
@@ -79,11 +78,6 @@ export class Office implements AsyncDisposable {
 
   async unplug(user: string): Promise<void> {
     await this.#devices.get(user)?.disconnect(this.server.id);
-  }
-
-  async signIn(owner: string, user: string): Promise<void> {
-    this.#logins.set(owner, user);
-    (await this.device(owner)).renewCredential();
   }
 
   grant(user: string, level: Level): void {

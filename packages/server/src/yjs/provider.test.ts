@@ -144,36 +144,22 @@ describe("a provider", () => {
     expect(await office.stored()).toBe("new");
   });
 
-  it("does not send one user's held edits under the next user's login", async () => {
-    await using office = await Office.start();
-    office.levels.set("ann", "read");
-    const ann = await office.edit("ann");
-    await modeOf(ann).toBe("read");
-    ann.text.insert(0, "by Ann");
-    await Promise.all([next(ann.provider, "replaced"), office.signIn("ann", "bob")]);
-    const bob = await office.edit("ann");
-    await modeOf(bob).toBe("write");
-    bob.text.insert(0, "by Bob");
-    await expect.poll(() => office.stored()).toBe("by Bob");
-  });
-
   it.for(["read", "none"] as const)(
-    "nor those of the mode %s, if it was not bound to the group meanwhile",
-    { tags: "deep" },
+    "holds edits of the mode %s, which are not saved, and not another user's",
     async (level) => {
       await using office = await Office.start();
       office.levels.set("ann", level);
       const ann = await office.edit("ann");
+      const status = async () => saveState(await office.device("ann")).getSnapshot().status;
       await modeOf(ann).toBe(level);
+      await expect.poll(status).toBe("saved on the server");
       ann.text.insert(0, "by Ann");
-      ann.provider.disconnect();
-      await office.signIn("ann", "bob");
-      const bob = await office.edit("ann");
+      await expect.poll(status).toBe("not saved");
+      ann.provider.destroy();
+      await expect.poll(status).toBe("saved on the server");
+      await next((await office.edit("bob", {}, ann.doc)).provider, "replaced");
+      const bob = await office.edit("bob");
       await modeOf(bob).toBe("write");
-      const replaced = vi.fn<() => void>();
-      ann.provider.on("replaced", replaced);
-      ann.provider.connect();
-      await expect.poll(() => replaced).toHaveBeenCalled();
       bob.text.insert(0, "by Bob");
       await expect.poll(() => office.stored()).toBe("by Bob");
     },

@@ -198,8 +198,7 @@ test("a server without the code of a checked type refuses the deletion of its gr
     await (await app.start("member", ["server"], { types })).open(["m"], map)
   ).mutate((each) => each.set("k", ""), STORED);
   const ann = await app.client("ann", { types });
-  await ann.delete(["m"]);
-  await expect.poll(() => app.codes(), SOON).toContain("WRITE_REFUSED");
+  await expect(ann.delete(["m"])).rejects.toMatchObject({ code: "UNKNOWN_GROUP" });
   expect(server.group(["m"])?.events).toBe(1);
 });
 

@@ -482,6 +482,9 @@ export class ServerLink implements CoreRole {
       // Below a prefix a group has no level of its own, which the retries need.
       const isLacking = message.group.epoch <= group.epoch && !message.vector.includes(group.vector);
       if (isLacking && this.#core.selection.replicates(group.key)) this.writes.onLack(server, group, message);
+    } else if (message.kind === "vector") {
+      const group = this.#core.groups.get(message.group.key);
+      if (group !== undefined) this.writes.uploads.pushed(group, message);
     } else if (message.kind === "events") {
       const group = this.#core.groups.get(message.group.key);
       return group !== undefined && this.writes.onEvents(server, group, message);

@@ -131,7 +131,11 @@ function restored<Type extends AnyCrdtType>(type: Type, ...history: ((mutator: M
 }
 
 describe("after the server has lost an event", () => {
-  test("a deletion removes the value that the lost event had replaced, but not a concurrent one", () => {
+  test.for([
+    { facts: {}, aside: 1, left: { a: "old", b: "concurrent" } },
+    { facts: { isGoneForGood: () => true }, aside: 0, left: { b: "concurrent" } },
+    { facts: { wasConfirmed: () => true }, aside: 0, left: { b: "concurrent" } },
+  ])("a deletion of its value is set aside, or else removes what it had replaced and nothing concurrent: %#", (row) => {
     const { engine, client, write, value } = restored(
       lwwMap<string>(),
       (map) => [map.set("a", "old"), map.set("b", "old")],
@@ -140,8 +144,8 @@ describe("after the server has lost an event", () => {
     write((map) => map.set("b", "concurrent"), engine);
     write((map) => map.clear());
     join(client, engine);
-    expect(rebase(client, engine).isComplete).toBe(false);
-    expect(value()).toEqual({ b: "concurrent" });
+    expect(rebase(client, engine, row.facts)).toMatchObject({ isComplete: false, dropped: row.aside });
+    expect(value()).toEqual(row.left);
   });
 
   test("an element keeps its place although its neighbour is lost", () => {

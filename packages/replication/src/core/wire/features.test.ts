@@ -4,8 +4,8 @@ import { announcesSole, featureBits, lacksFeatures } from "./features.ts";
 /** What 0.6.0 announces as a sole server. It uses an addition only towards a peer that sets its bit. */
 const BITS_OF_0_6 = 0xffbf;
 
-test("this version announces all that 0.6.0 does, and one more bit", () => {
-  expect(featureBits()).toBe(BITS_OF_0_6 + 2 ** 16);
+test("this version announces all that 0.6.0 does, and two more bits", () => {
+  expect(featureBits()).toBe(BITS_OF_0_6 + 2 ** 16 + 2 ** 19);
   expect([true, false].map((isSole) => announcesSole(featureBits(isSole)))).toEqual([true, false]);
 });
 

@@ -15,9 +15,9 @@ import { Watchers } from "../../basics/watchers.ts";
 import { claimOf } from "./claim.ts";
 import { ServerDialler } from "./server-dialler.ts";
 import { writeLevels } from "./stored-levels.ts";
+import { CREDENTIAL_MS } from "./own-storage.ts";
 import { writeOutbox } from "./stored-outbox.ts";
 
-const CREDENTIAL_MS = 30_000;
 /** Levels that change within this time are written together. */
 const WRITE_AFTER_MS = 100;
 

@@ -42,7 +42,7 @@ export class Application extends Grove {
     return this.start(
       user,
       servers.map((name) => `${name}-clients`),
-      { ...QUICK, credential: user, ...options },
+      { ...QUICK, user, credential: user, ...options },
     );
   }
 

@@ -178,7 +178,8 @@ test.concurrent.for([
     const node = await (role === "client" ? app.client("ann", { types }, []) : app.start("ann", [], { types }));
     const copy = await node.open(ID, notes);
     // A node waits for a first link in any case.
-    await copy.synced();
+    const code = await copy.synced().catch((error: { code: string }) => error.code);
+    expect(code).toBe(role === "client" ? "NOT_READY" : undefined);
     line.delayed = [];
     await node.connect(`memory:/${door}`);
     const size = copy.synced().then(() => copy.read((map) => map.size));

@@ -6,7 +6,8 @@ import { type StorageUser, mayOpen, optionIn } from "../../clients/protocol/writ
 import type { NodeParts } from "../../node/start-node.ts";
 import { claimOf } from "./claim.ts";
 
-const CREDENTIAL_MS = 30_000;
+/** How long the function `credential` may take. */
+export const CREDENTIAL_MS = 30_000;
 
 interface Login {
   readonly user?: string | undefined;

@@ -1,8 +1,7 @@
-// Whose writes a client's storage holds: those from before a sign-up, and those of users who share it.
+// Whose writes a client's storage holds: those from before a sign-up, and those of its one user.
 // @module-tag deep
-import { setTimeout } from "node:timers/promises";
 import { SimulatedDisk } from "@coppice/storage/testing";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import type { Access } from "../../clients/access/access-options.ts";
 import { type ClientOptions, createClient } from "../../create-client.ts";
 import { createNode } from "../../create-node.ts";
@@ -49,6 +48,7 @@ class Site extends Application {
       storage: this.disk.backend(),
       ...quick,
       ...transport,
+      ...(options.credential !== undefined && !Array.isArray(options.credential) && { user: "ann" }),
       ...options,
     }));
   }
@@ -109,7 +109,7 @@ describe("writes before the sign-up", () => {
     for (const _ of [1, 2])
       expect(saveState(await site.visit({ credential: "ann" })).getSnapshot().hasUnsent).toBe(true);
     const ann = await site.signIn({ credential: "ann" });
-    await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
+    await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, status: "set aside", setAside: 1 });
     expect((await ann.readSetAside(ID, 1))?.value).toEqual({ offline: "x" });
   });
 
@@ -119,20 +119,7 @@ describe("writes before the sign-up", () => {
     const id = await site.transportId();
     await write(await site.visit({ durability: "snapshot" }));
     const ann = await site.signIn({ credential: "ann" }, id);
-    await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
-  });
-
-  test("are set aside likewise if the guest has come between two logins", async () => {
-    await using site = new Site();
-    await site.serve();
-    await site.signIn({ credential: "ann" });
-    expect(saveState(await site.visit({ credential: "ann" })).getSnapshot().hasUnsent).toBe(false);
-    await write(await site.visit({ durability: "snapshot" }));
-    for (const _ of [1, 2])
-      expect(saveState(await site.visit({ credential: "ann" })).getSnapshot().hasUnsent).toBe(true);
-    const ann = await site.signIn({ credential: "ann" });
-    await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
-    expect((await ann.readSetAside(ID, 1))?.value).toEqual({ offline: "x" });
+    await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, status: "set aside", setAside: 1 });
   });
 
   test("arrive from a store that has the random id of an earlier release, with the writes in its snapshot", async () => {
@@ -163,7 +150,7 @@ describe("writes before the sign-up", () => {
     await write(server, true);
     await write(await site.visit());
     const ann = await site.signIn({ credential: "ann" });
-    await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
+    await expect.poll(() => saveState(ann).getSnapshot()).toEqual({ ...SAVED, status: "set aside", setAside: 1 });
   });
 
   // An even epoch is a deletion, and the account has no group in epoch 0.
@@ -187,222 +174,28 @@ describe("writes before the sign-up", () => {
   );
 });
 
-/** Without the option `user`, an unknown opaque credential can be a second person's only on a storage that has had two users. */
-async function share(site: Site): Promise<void> {
-  for (const credential of ["eve", "dan"]) await site.signIn({ credential });
-}
+describe("a storage belongs to one user", () => {
+  const REFUSED = { code: "INVALID_OPTIONS", message: expect.stringContaining("give each user a storage") as string };
 
-const WAYS: Record<string, (user: string, serial: number) => Partial<ClientOptions>> = {
-  "a constant credential": (user) => ({ credential: user }),
-  "a function": (user) => ({ credential: () => Promise.resolve(user) }),
-  "renewed JSON Web Tokens": (user, serial) => ({ credential: () => jwt(user, serial) }),
-  "the option user": (user, serial) => ({ user: `${user}@example.org`, credential: () => `${user}@!${serial}` }),
-};
+  test("so a client with a credential must name it", async () => {
+    await using site = new Site();
+    await expect(site.visit({ user: undefined as never, credential: "ann" })).rejects.toMatchObject(REFUSED);
+  });
 
-describe.each(Object.entries(WAYS))("with %s", (way, as) => {
-  const isOpaque = way.startsWith("a ");
-
-  test.each(["nobody", "ann", "bob"])("offline writes wait for their user after a login of %s", async (earlier) => {
+  test.each([false, true])("and refuses another user and a guest (after a login: %s)", async (hasLogin) => {
     await using site = new Site();
     const there = await (await site.serve()).open(ID, notes);
-    if (isOpaque && earlier !== "ann") await share(site);
-    if (earlier !== "nobody") await site.signIn(as(earlier, 1));
-    await write(await site.visit(as("ann", 2)));
-    const bob = await site.signIn(as("bob", 3));
-    expect([there.value(), saveState(bob).getSnapshot().hasUnsent]).toEqual([{}, true]);
-    await site.signIn(as("ann", 4));
+    if (hasLogin) await site.signIn({ credential: "ann" });
+    await write(await site.visit({ credential: "ann" }));
+    for (const options of [
+      { user: "bob", credential: "bob" },
+      { user: "bob", credential: jwt("ann", 1) },
+      { credential: [] },
+      {},
+    ])
+      await expect(site.visit(options), JSON.stringify(options)).rejects.toMatchObject(REFUSED);
+    await site.signIn({ credential: () => "ann@!2" });
     await expect.poll(() => there.value()).toEqual({ offline: "x" });
-  });
-
-  test("an offline deletion is not the last user's", async () => {
-    await using site = new Site();
-    const server = await site.serve();
-    await write(server);
-    if (isOpaque) await share(site);
-    await (await (await site.signIn(as("bob", 1))).open(ID, notes)).synced();
-    await (await site.visit(as("ann", 2))).delete(ID);
-    const bob = await site.signIn(as("bob", 3));
-    await expect.poll(() => saveState(bob).getSnapshot()).toEqual(SAVED);
-    expect(server.group(ID)?.epoch).toBe(1);
-  });
-});
-
-test.each(["slow", "failing"])("a deletion is not the last user's if the function is %s at first", async (kind) => {
-  await using site = new Site();
-  const server = await site.serve();
-  await write(server);
-  await share(site);
-  await (await (await site.signIn({ credential: "bob" })).open(ID, notes)).synced();
-  let calls = 0;
-  const credential = async (): Promise<string> => {
-    if (kind === "slow") await setTimeout(50);
-    else if (calls++ === 0) throw new Error("offline");
-    return "ann";
-  };
-  const ann = await site.visit({ credential });
-  await ann.delete(ID);
-  if (kind === "failing") {
-    // The link makes the client call the function again, and no login follows.
-    await site.server({ types, access: { identify: () => new Promise(() => {}) } }, "silent");
-    await ann.connect("memory:/silent-clients");
-    await vi.waitUntil(() => calls === 2, 60_000);
-  }
-  const bob = await site.signIn({ credential: "bob" });
-  await expect.poll(() => saveState(bob).getSnapshot()).toEqual(SAVED);
-  expect(server.group(ID)?.epoch).toBe(1);
-});
-
-test("a token of another subject does not take the writes of the same run", async () => {
-  await using site = new Site();
-  const there = await (await site.serve()).open(ID, notes);
-  let calls = 0;
-  const device = await site.visit({ credential: () => jwt(calls++ === 0 ? "ann" : "bob", 1) });
-  await write(device);
-  await expect.poll(() => calls).toBe(1);
-  await device.connect("memory:/server-clients");
-  await confirm(device);
-  expect(there.value()).toEqual({});
-  await site.signIn({ credential: jwt("ann", 2) });
-  await expect.poll(() => there.value()).toEqual({ offline: "x" });
-});
-
-describe("an opaque credential that changes between an offline write and the connection", () => {
-  /** Writes under the first credential, and connects under the second. Returns the states of the login, and the notices. */
-  async function change(site: Site, first: string, second: string, user?: string): Promise<string[]> {
-    let calls = 0;
-    const told: string[] = [];
-    const device = await site.visit({
-      credential: () => (calls++ === 0 ? first : second),
-      onNotice: ({ code }) => void told.push(code),
-      ...(user && { user }),
-    });
-    device.onLogin((status) => told.push(status));
-    await write(device);
-    await expect.poll(() => calls).toBe(1);
-    await device.connect("memory:/server-clients");
-    await expect.poll(() => calls).toBe(2);
-    await expect
-      .poll(
-        () =>
-          told.includes(user ? "CREDENTIAL_REFUSED" : "NOT_REPLICATED") || !saveState(device).getSnapshot().hasUnsent,
-      )
-      .toBe(true);
-    return told;
-  }
-
-  async function serve(
-    site: Site,
-    isRevoked = () => false,
-    fails?: (credential: string) => boolean,
-  ): Promise<string[]> {
-    const authors: string[] = [];
-    const access: Access = {
-      identify: (credential) =>
-        credential.startsWith("ann") && isRevoked() ? undefined : identify(fails?.(credential) ? "throws" : credential),
-      onWrite: ({ user, group }) => void (group[1] === ID[1] && authors.push(user.id)),
-    };
-    await site.server({ types, access });
-    return authors;
-  }
-
-  test.each([undefined, "ann@!0", "bob@!0"])("gives the write to its user (last login: %s)", async (last) => {
-    await using site = new Site();
-    const authors = await serve(site);
-    if (last !== undefined) await site.signIn({ credential: () => last });
-    await change(site, "ann@!1", "bob@!2");
-    await site.signIn({ credential: () => "ann@!3" });
-    await expect.poll(() => authors).toEqual(["ann"]);
-  });
-
-  test.each([
-    ["ann@1", "ann@1", undefined],
-    ["ann@!1", "ann@!1", undefined],
-    ["ann@1", "ann@2", "Ann"],
-  ])("does so after a login with %s, if %s is revoked (user: %s)", async (last, first, user) => {
-    await using site = new Site();
-    let isRevoked = false;
-    const authors = await serve(site, () => isRevoked);
-    await site.signIn({ credential: () => last, ...(user && { user }) });
-    isRevoked = true;
-    await change(site, first, "bob@3", user);
-    isRevoked = false;
-    await site.signIn({ credential: "ann" });
-    await expect.poll(() => authors).toEqual(["ann"]);
-  });
-
-  // Only the server can tell a renewal from another user's credential, so the first one is presented before its successor.
-  // If it is refused, the writes follow the second: holding them would strand the work of programs whose tokens expire.
-  test.each(["ann@1", "ann@revoked", "ann@throws"])("sends the write if it only replaces %s", async (first) => {
-    await using site = new Site();
-    const authors = await serve(site);
-    expect(await change(site, first, "ann@2")).toEqual(["pending", "accepted"]);
-    await expect.poll(() => authors).toEqual(["ann"]);
-  });
-
-  /** After a login with `last`, writes offline under `between`, and renews to another credential of Ann. */
-  async function renewTwice(site: Site, last: string, between: string): Promise<BaseNode> {
-    await site.signIn({ credential: () => last });
-    let [token, fetched] = [last, ""];
-    const device = await site.visit({ credential: () => (fetched = token), heartbeatMs: 10 });
-    for (token of [between, "ann@2"]) {
-      device.renewCredential();
-      await expect.poll(() => fetched).toBe(token);
-      if (token === between) await write(device);
-    }
-    return device;
-  }
-
-  test.each(["ann", "bob"])("keeps a write of %s while identify fails for its credential", async (user) => {
-    await using site = new Site();
-    let isDown = true;
-    const authors = await serve(site, undefined, (credential) => isDown && credential.endsWith("@1"));
-    const device = await renewTwice(site, "ann@0", `${user}@1`);
-    const server = await device.connect("memory:/server-clients");
-    await confirm(device);
-    expect([authors, saveState(device).getSnapshot().hasUnsent]).toEqual([[], true]);
-    isDown = false;
-    await device.disconnect(server);
-    await device.connect("memory:/server-clients");
-    await confirm(device);
-    if (user === "bob") await site.signIn({ credential: "bob" });
-    await expect.poll(() => authors).toEqual([user]);
-  });
-
-  test("asks for the user of a write again when an outage of identify ends", async () => {
-    await using site = new Site();
-    let isDown = false;
-    const authors = await serve(site, undefined, (credential) => (isDown &&= credential !== "ann@2"));
-    const device = await renewTwice(site, "ann@0", "bob@1");
-    isDown = true;
-    await device.connect("memory:/server-clients");
-    await confirm(device);
-    await site.signIn({ credential: "bob" });
-    await expect.poll(() => authors).toEqual(["bob"]);
-  });
-
-  test("leaves a write between two expiring credentials with the last user after a restart", async () => {
-    await using site = new Site();
-    const authors = await serve(site);
-    await renewTwice(site, "ann@!0", "ann@!1");
-    await site.signIn({ credential: () => "ann@!3" });
-    await expect.poll(() => authors).toEqual(["ann"]);
-  });
-
-  test.each([
-    ["ann@1", "ann", "ann@0"],
-    ["ann@revoked", "ann", "ann@0"],
-    ["bob@1", "bob", "ann@0"],
-    ["ann@!1", "ann", "ann@!0"],
-    ["ann@revoked", "ann", "ann@!0"],
-    ["bob@!1", "bob", "ann@!0"],
-  ])("gives a write between two renewals under %s to %s (last login: %s)", async (between, author, last) => {
-    await using site = new Site();
-    const authors = await serve(site);
-    const device = await renewTwice(site, last, between);
-    await device.connect("memory:/server-clients");
-    await confirm(device);
-    if (author === "bob") await site.signIn({ credential: "bob" });
-    await expect.poll(() => authors).toEqual([author]);
   });
 });
 
@@ -417,73 +210,11 @@ test.each(["typo", () => "typo"])("writes with a refused credential wait for a l
   await expect.poll(() => there.value()).toEqual({ offline: "x" });
 });
 
-describe.each([
-  ["a constant credential", () => "ann"],
-  ["a function", (serial: number) => () => jwt("ann", serial)],
-])("with %s, offline writes are sent", (_, credential) => {
-  test.each(["added", "removed"])("after the option user was %s", async (change) => {
-    await using site = new Site();
-    const there = await (await site.serve()).open(ID, notes);
-    await write(await site.visit({ credential: credential(1), ...(change === "removed" && { user: "Ann" }) }));
-    await site.signIn({ credential: credential(2), ...(change === "added" && { user: "Ann" }) });
-    await expect.poll(() => there.value()).toEqual({ offline: "x" });
-  });
-});
-
-// Such credentials differ at every start, also for one user. Holding their writes back would stop most offline work.
-test("a function with expiring opaque credentials leaves offline writes with the last user", async () => {
-  await using site = new Site();
-  const there = await (await site.serve()).open(ID, notes);
-  await site.signIn({ credential: () => "ann@!1" });
-  await write(await site.visit({ credential: () => "ann@!2" }));
-  await site.signIn({ credential: () => "bob@!3" });
-  expect(there.value()).toEqual({});
-  await site.signIn({ credential: () => "ann@!4" });
-  await expect.poll(() => there.value()).toEqual({ offline: "x" });
-});
-
-test.each([false, true])("a deletion that writes follow is not the next user's (snapshot: %s)", async (snapshots) => {
-  await using site = new Site();
-  const server = await site.serve();
-  await (await server.open(ID, notes)).mutate((map) => map.set("kept", "x"));
-  await (await (await site.signIn({ credential: "ann" })).open(ID, notes)).synced();
-  const ann = await site.visit({ credential: "ann" });
-  await ann.delete(ID);
-  await write(ann, true);
-  if (snapshots) await ann.snapshot();
-  const bob = await site.signIn({ credential: "bob" });
-  await expect.poll(() => saveState(bob).getSnapshot()).toEqual({ ...SAVED, setAside: 1 });
-  expect([server.group(ID)?.epoch, (await bob.open(ID, notes)).value()]).toEqual([1, { kept: "x" }]);
-});
-
 test("the option user needs a name and a credential", async () => {
   await using site = new Site();
   for (const options of [{ user: "ann" }, { user: "", credential: "ann" }])
     await expect(site.visit(options)).rejects.toMatchObject({ code: "INVALID_OPTIONS" });
 });
-
-test.each([
-  ["after a login", true, false],
-  ["before the first login", false, false],
-  ["although a second user comes in between", true, true],
-])(
-  "offline writes under tokens that never return reach the storage's only user %s",
-  async (_, hasLogin, hasVisitor) => {
-    await using site = new Site();
-    const there = await (await site.serve()).open(ID, notes);
-    if (hasLogin) await site.signIn({ credential: "ann@1" });
-    await write(await site.visit({ credential: "ann@2" }));
-    await (
-      await (await site.visit({ credential: () => "ann@3" })).open(ID, notes)
-    ).mutate((map) => map.set("later", "y"));
-    if (hasVisitor) await site.signIn({ credential: "bob" });
-    expect(there.value()).toEqual({});
-    const ann = await site.signIn({ credential: "ann@4" });
-    await expect
-      .poll(() => [saveState(ann).getSnapshot(), there.value()])
-      .toEqual([SAVED, { offline: "x", later: "y" }]);
-  },
-);
 
 test.each(["renewal", "restart"])("the option user refuses another account after a %s", async (way) => {
   await using site = new Site();

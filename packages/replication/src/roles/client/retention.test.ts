@@ -14,6 +14,7 @@ import { roleOf } from "../../node/base-node.ts";
 import type { NodeOptions } from "../../node/node-options.ts";
 import { gate } from "../../node/nodes.test-support.ts";
 import { saveState } from "../../node/save-state.ts";
+import { shareWith } from "../../testing/shared-storage.ts";
 import { Application } from "./clients.test-support.ts";
 
 const ID = ["notes", "n1"];
@@ -67,6 +68,13 @@ class Site extends Application {
     const device = await this.start(name, [], { types, storage, user: name, credential: name, ...timers, ...options });
     await device.connect(DOOR);
     return device;
+  }
+
+  /** The same as another user, on a storage that was shared under release 0.6.0. */
+  async shared(name: string, user: string): Promise<Node> {
+    await this.stop(name);
+    if (user !== name) await shareWith(this.diskOf(name).backend(), user);
+    return await this.device(name, { user, credential: user });
   }
 
   /** Stops a device, and returns the length of each note that holds retained runs or their index. */
@@ -272,21 +280,22 @@ describe("a restored server", () => {
     await add(await site.device("ann"), 1);
     await site.stop("ann");
     const server = await site.serve(EMPTY);
-    await site.device("ann", { credential: "bob" });
+    await site.shared("ann", "bob");
     await expect.poll(() => site.notices.map(({ message }) => message).join()).toContain("another user wrote them");
     await expectCount(server, 0);
     await site.device("ann");
     await expectCount(server, 1);
   });
 
-  test.each(["ann", "bob"])("gets one user's writes after %s was unable to read their group", async (user) => {
+  test("gets a user's writes after that user was unable to read their group", async () => {
+    const user = "ann";
     await using site = new Site();
     await site.serve();
     await add(await site.device("ann"), 1);
     await site.stop("ann");
     site.users.set(user, { id: user });
     const server = await site.serve(EMPTY);
-    const device = await site.device("ann", { credential: user });
+    const device = await site.device("ann");
     await expect.poll(stateOf(device)).toEqual(SAVED);
     await expect(device.open(ID, gCounter)).rejects.toMatchObject({ code: "FORBIDDEN" });
     expect(await site.retained("ann")).toHaveLength(2);
@@ -342,7 +351,9 @@ describe("closed groups with retained runs", () => {
     if (change !== "of another type") await server.delete(ID);
     if (change !== "deleted") await (await server.open(ID, log, { recreate: true })).mutate((all) => all.append("x"));
     const ann = await site.device("ann");
-    await expect.poll(stateOf(ann)).toMatchObject({ status: SAVED.status });
+    await expect
+      .poll(stateOf(ann))
+      .toMatchObject({ status: change === "of another type" ? "set aside" : SAVED.status });
   });
 });
 
@@ -445,7 +456,7 @@ describe("after a revocation", () => {
       site.grant("ann", id, "none");
       site.network.heal();
       expect(await Promise.all(outcomes)).toEqual(hasUnsent ? ["counts", "FORBIDDEN"] : ["counts"]);
-      await expect.poll(stateOf(ann)).toEqual({ ...SAVED, setAside: Number(hasUnsent) });
+      await expect.poll(stateOf(ann)).toEqual({ ...SAVED, ...(hasUnsent && { status: "set aside", setAside: 1 }) });
       expect((await ann.listSetAside()).flatMap(({ writes }) => writes)).toHaveLength(Number(hasUnsent));
     },
   );
@@ -466,7 +477,7 @@ test.each([
   await expect.poll(() => roleOf(ann).driver.core.groups.size).toBe(0);
   await site.stop("ann");
   const server = await site.serve(backup);
-  await expect.poll(stateOf(await site.device("ann", { credential }))).toEqual(SAVED);
+  await expect.poll(stateOf(await site.shared("ann", credential))).toEqual(SAVED);
   const opened = server.open(ID, gCounter).then(
     () => "kept",
     () => "deleted",

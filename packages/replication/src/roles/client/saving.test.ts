@@ -8,6 +8,7 @@ import type { BaseNode } from "../../node/base-node.ts";
 import type { NodeOptions } from "../../node/node-options.ts";
 import { notes } from "../../node/nodes.test-support.ts";
 import { saveState } from "../../node/save-state.ts";
+import { shareWith } from "../../testing/shared-storage.ts";
 import { Application } from "./clients.test-support.ts";
 import { Line } from "./line.test-support.ts";
 
@@ -43,6 +44,12 @@ class Site extends Application {
       syncIntervalMs: 10,
     };
     return await this.start("device", [], { ...defaults, ...options });
+  }
+
+  async shared(user: string) {
+    await this.stop("device");
+    await shareWith(this.deviceDisk.backend(), user);
+    return await this.device({ user, credential: user });
   }
 }
 
@@ -118,7 +125,7 @@ describe("large writes", () => {
     for (let n = 0; n < 100; n++) offline.mutate((map) => map.set(`k${n}`, "x".repeat(n === 50 ? 3000 : 500)));
     const device = await site.device();
     await device.connect(DOOR);
-    await expect.poll(stateOf(device)).toEqual({ ...SAVED, setAside: 1 });
+    await expect.poll(stateOf(device)).toEqual({ ...SAVED, status: "set aside", setAside: 1 });
     const keys = Object.keys((await server.open(ID, notes)).value());
     expect([keys.length, keys.includes("k50")]).toEqual([99, false]);
     expect((await device.readSetAside(ID, 1))?.value).toHaveProperty("k50");
@@ -258,7 +265,7 @@ describe("a server that was restored", () => {
       device = await site.device();
       expect(stateOf(device)()).toMatchObject({ status: "offline", hasUnsent: true });
       await device.connect(DOOR);
-      await expect.poll(stateOf(device)).toEqual({ ...SAVED, setAside: 1 });
+      await expect.poll(stateOf(device)).toEqual({ ...SAVED, status: "set aside", setAside: 1 });
       expect((await device.readSetAside(ID, 1))?.value).toEqual({ "only copy": "x" });
     },
   );
@@ -389,18 +396,18 @@ describe("a server that was restored", () => {
     const server = await site.serve();
     const restarted = await site.device();
     await restarted.connect(DOOR);
-    await expect.poll(stateOf(restarted)).toEqual({ ...SAVED, setAside: 1 });
+    await expect.poll(stateOf(restarted)).toEqual({ ...SAVED, status: "set aside", setAside: 1 });
     expect((await server.open(ID, gCounter)).value()).toBe(0);
   });
 });
 
-describe("when another user signs in on the same store", () => {
+describe("when another user opens a storage that was shared under release 0.6.0", () => {
   const OTHER = ["notes", "n2"];
 
   /** Ann has left a write unsent. */
-  async function leftByAnn(site: Site, options?: NodeOptions) {
+  async function leftByAnn(site: Site) {
     const server = await site.serve();
-    const device = await site.device(options);
+    const device = await site.device();
     const peer = await device.connect(DOOR);
     await expect.poll(() => device.login).toBe("accepted");
     await device.disconnect(peer);
@@ -408,33 +415,27 @@ describe("when another user signs in on the same store", () => {
     return { server, device, there: await server.open(ID, notes) };
   }
 
-  test.each(["restart", "renewCredential"])("by %s, the unsent writes wait for their author", async (how) => {
+  test("the unsent writes wait for their author", async () => {
     await using site = new Site();
-    let user = "ann";
-    const left = await leftByAnn(site, { credential: () => user });
-    let { device } = left;
-    const signIn = async (name: string): Promise<void> => {
-      user = name;
-      if (how === "restart") device = await site.device({ credential: name });
-      else device.renewCredential();
-    };
-    await signIn("bob");
+    const left = await leftByAnn(site);
+    const device = await site.shared("bob");
     await set(device, "bob", "x", OTHER);
     await device.connect(DOOR);
     await expect.poll(() => [left.server.group(OTHER)?.events, site.codes()]).toEqual([1, ["NOT_REPLICATED"]]);
     expect([left.there.value(), stateOf(device)().hasUnsent]).toEqual([{}, true]);
-    await signIn("ann");
-    await device.connect(DOOR);
+    await (await site.device()).connect(DOOR);
     await expect.poll(() => left.there.value()).toEqual({ ann: "x" });
   });
 
   test("they are set aside if that user writes to the same group", async () => {
     await using site = new Site();
     const { there } = await leftByAnn(site);
-    const device = await site.device({ credential: "bob" });
-    await set(device, "bob");
+    const device = await site.shared("bob");
+    await expect(device.open(ID, notes)).rejects.toMatchObject({ code: "FORBIDDEN" });
     await device.connect(DOOR);
-    await expect.poll(stateOf(device)).toEqual({ ...SAVED, setAside: 1 });
+    await expect.poll(() => device.login).toBe("accepted");
+    await set(device, "bob");
+    await expect.poll(stateOf(device)).toEqual({ ...SAVED, status: "set aside", setAside: 1 });
     expect(there.value()).toEqual({ bob: "x" });
   });
 
@@ -447,7 +448,7 @@ describe("when another user signs in on the same store", () => {
     await (await first.open(ID, notes)).synced();
     await first.disconnect(peer);
     await first.delete(ID);
-    const device = await site.device({ credential: "bob" });
+    const device = await site.shared("bob");
     await device.connect(DOOR);
     await expect.poll(() => site.codes()).toContain("WRITE_REFUSED");
     expect([server.group(ID)?.epoch, (await device.open(ID, notes)).value()]).toEqual([1, { kept: "x" }]);

@@ -107,9 +107,8 @@ describe("a credential passes an upload", () => {
 
   test("which does not continue under another user", async () => {
     await using app = new Application();
-    const { line, photos, notes } = await renewDuringUpload(app, "bob");
-    await notes.set("by bob");
-    await expect.poll(() => notes.has("by bob"), POLL).toBe(true);
+    const { line, photos, ann } = await renewDuringUpload(app, "bob");
+    await expect.poll(() => ann.login, POLL).toBe("refused");
     expect([photos.has("large"), line.bytes < BYTES]).toEqual([false, true]);
   });
 });

@@ -62,7 +62,14 @@ afterEach(async () => {
 const store = (name = "app"): StorageBackend => levelStorage(join(directory, name));
 
 async function start(options: NodeOptions): Promise<Node> {
-  const node = await createNode({ types, storage: new SimulatedDisk().backend(), heartbeatMs: 50, ...options });
+  const user = typeof options.credential === "string" ? { user: "ann" } : {};
+  const node = await createNode({
+    types,
+    storage: new SimulatedDisk().backend(),
+    heartbeatMs: 50,
+    ...user,
+    ...options,
+  });
   nodes.push(node);
   return node;
 }
@@ -703,76 +710,47 @@ it("a tab refuses groups outside its domains", async () => {
   expect((await b.open(["a", "x"], map)).value()).toEqual({});
 });
 
-it.for(["ann", undefined])(
-  "a tab's credential replaces the leader's ended one, unless it is another account's (user: %s)",
-  async (user) => {
-    const [ended, authors] = [new Set<string>(), [] as string[]];
-    const access: Access = {
-      identify: (token) => (ended.has(token) ? undefined : { id: token.slice(0, 3), rules: { write: ["m"] } }),
-      onWrite: (write) => void authors.push(write.user.id),
-    };
-    const { server, transport } = await serve({ access });
-    const as = (credential: string) => tab({ credential, user }, { transport });
-    const end = (token: string): void => {
-      ended.add(token);
-      server.recheckAccess();
-    };
-    const old = await as("ann1");
-    await old.connect("memory:/server");
-    const replica = await old.open("m", map);
-    await expect.poll(() => old.login).toBe("accepted");
-    end("ann1");
-    await expect.poll(() => old.notices).toEqual(["CREDENTIAL_REFUSED"]);
-    await replica.mutate((m) => m.set("a", 1));
-    await as("bob1");
-    await expect.poll(() => old.notices.length).toBeGreaterThan(1);
-    await as("ann2");
-    await expect.poll(() => authors).toEqual(["ann"]);
-    await as("ann3");
-    const { length } = old.notices;
-    end("ann2");
-    await expect.poll(() => old.notices.length).toBeGreaterThan(length);
-    await replica.mutate((m) => m.set("b", 1));
-    await expect.poll(() => authors).toEqual(["ann", "ann"]);
-  },
-);
+it("a tab's credential replaces the leader's ended one, unless it is another account's", async () => {
+  const [ended, authors] = [new Set<string>(), [] as string[]];
+  const access: Access = {
+    identify: (token) => (ended.has(token) ? undefined : { id: token.slice(0, 3), rules: { write: ["m"] } }),
+    onWrite: (write) => void authors.push(write.user.id),
+  };
+  const { server, transport } = await serve({ access });
+  const as = (credential: string) => tab({ credential }, { transport });
+  const end = (token: string): void => {
+    ended.add(token);
+    server.recheckAccess();
+  };
+  const old = await as("ann1");
+  await old.connect("memory:/server");
+  const replica = await old.open("m", map);
+  await expect.poll(() => old.login).toBe("accepted");
+  end("ann1");
+  await expect.poll(() => old.notices).toEqual(["CREDENTIAL_REFUSED"]);
+  await replica.mutate((m) => m.set("a", 1));
+  await as("bob1");
+  await expect.poll(() => old.notices.length).toBeGreaterThan(1);
+  await as("ann2");
+  await expect.poll(() => authors).toEqual(["ann"]);
+  await as("ann3");
+  const { length } = old.notices;
+  end("ann2");
+  await expect.poll(() => old.notices.length).toBeGreaterThan(length);
+  await replica.mutate((m) => m.set("b", 1));
+  await expect.poll(() => authors).toEqual(["ann", "ann"]);
+});
 
-describe("tabs of two users", () => {
-  it("the second does not start, unless one of them has no option user", async () => {
-    const { transport } = await serve();
-    const as = (user?: string) => tab({ credential: user ?? "ann", ...(user && { user }) }, { transport });
-    const ann = await as("ann");
-    await expect(as("bob")).rejects.toMatchObject({ code: "INVALID_OPTIONS", message: /another user/ });
-    const nameless = await as();
-    await ann.close();
-    await nameless.sync();
-    await (await (await as("ann")).open("m", map)).mutate((m) => m.set("k", 1));
-  });
-
-  it("a tab that wakes up under the other user's leader keeps its writes until its own turn", async () => {
-    const network = createMemoryNetwork();
-    const authors: string[] = [];
-    const access: Access = { identify: (id) => ({ id }), decide: (_, groups) => groups.map(() => "write") };
-    await start({
-      clients: network.transport("server"),
-      access: { ...access, onWrite: ({ user }) => void authors.push(user.id) },
-    });
-    const as = (user: string) => tab({ credential: user, user }, { transport: () => network.transport("page") });
-    const ann = await as("ann");
-    const replica = await ann.open("m", map);
-    ann.fire("freeze");
-    const bob = await as("bob");
-    await bob.connect("memory:/server");
-    ann.fire("resume");
-    const written = replica.mutate((m) => m.set("k", 1));
-    await expect.poll(() => saveState(ann).getSnapshot().status).toBe("not saved");
-    expect(ann.notices).toEqual(["STORAGE_FAILED"]);
-    await (await bob.open("other", map)).mutate((m) => m.set("k", 1), { ack: { replicas: 1 }, timeoutMs: 60_000 });
-    await bob.close();
-    await written;
-    await ann.connect("memory:/server");
-    await expect.poll(() => authors).toEqual(["bob", "ann"]);
-  });
+it.for(["running", "frozen", "closed"])("another user's tab does not start beside one that is %s", async (state) => {
+  const { transport } = await serve();
+  const as = (user: string) => tab({ credential: user, user }, { transport });
+  const ann = await as("ann");
+  await (await ann.open("m", map)).mutate((m) => m.set("k", 1));
+  if (state === "frozen") ann.fire("freeze");
+  if (state === "closed") await ann.close();
+  await expect(as("bob")).rejects.toMatchObject({ code: "INVALID_OPTIONS", message: /another user/ });
+  if (state === "frozen") ann.fire("resume");
+  expect((await (await as("ann")).open("m", map)).value()).toEqual({ k: 1 });
 });
 
 it("guest tabs give way to a tab with a credential", async () => {

@@ -191,23 +191,26 @@ test("a right that is withdrawn ends the watches of its group, and a revoked cre
   expect(await closed).toBe("1008 TOKEN_REVOKED");
 });
 
-test("while decide fails nothing is granted or taken away; it is asked again without a recheck", async () => {
-  const { ws, call, levels, increment, database } = await start({}, { recheckIntervalMs: 20 });
-  await increment("n");
-  levels.set("n", "read");
-  const { socket, heard } = await connect(`${ws}/v1/watch`);
-  socket.send(JSON.stringify({ watch: "n" }));
-  await expect.poll(() => heard.length).toBe(1);
-  Object.assign(database, { isDown: true, calls: 0 });
-  await expect.poll(() => database.calls).toBeGreaterThan(1);
-  const { status, body } = await call("GET", "/v1/groups/n", { token });
-  expect([status, JSON.stringify(body).includes("password")]).toEqual([503, false]);
-  await increment("n");
-  await expect.poll(() => heard[1]).toMatchObject({ value: 2 });
-  levels.clear();
-  database.isDown = false;
-  await expect.poll(() => heard[2]).toMatchObject({ code: "FORBIDDEN" });
-});
+test.for(["requested", "periodic"])(
+  "a watch ends when decide fails in %s rechecks, and nothing is granted",
+  async (kind) => {
+    const { ws, call, node, levels, increment, database } = await start(
+      {},
+      kind === "periodic" ? { recheckIntervalMs: 20 } : {},
+    );
+    await increment("n");
+    levels.set("n", "read");
+    const { socket, heard } = await connect(`${ws}/v1/watch`);
+    const closed = once(socket, "close");
+    socket.send(JSON.stringify({ watch: "n" }));
+    await expect.poll(() => heard.length).toBe(1);
+    database.isDown = true;
+    if (kind === "requested") node.recheckAccess();
+    await closed;
+    const { status, body } = await call("GET", "/v1/groups/n", { token });
+    expect([status, JSON.stringify([body, heard]).includes("password")]).toEqual([503, false]);
+  },
+);
 
 test(
   "an editor of y-websocket comes back with each new level or credential, and stops at none",
@@ -382,8 +385,9 @@ test("a group that makes decide throw does not keep the right to another alive",
   for (const watch of levels.keys()) socket.send(JSON.stringify({ watch }));
   await expect.poll(() => heard.length).toBe(2);
   levels.set("shared", "none").delete("gone");
+  const closed = once(socket, "close");
   node.recheckAccess({ user: "ann" });
-  await expect.poll(() => heard[2]).toMatchObject({ id: "shared", code: "FORBIDDEN" });
+  await closed;
 });
 
 test("a repeated request that waits beyond a revocation does not bring the value", async () => {

@@ -32,7 +32,7 @@ test.for(["new groups", "rechecks"])("%s that keep failing do not block the retr
     for (const [, groups, done] of calls.splice(0))
       done(groups.join().includes("bad") ? undefined : groups.map(() => "none"));
   }
-  expect(keys.map((key) => rights.levelOf(key))).toEqual(["read", "none", "none", "none"]);
+  expect(keys.map((key) => rights.levelOf(key))).toEqual([undefined, "none", "none", "none"]);
 });
 
 /** 500 groups are readable, and then `decide` fails so often. `answer` takes a turn, in which the group `bad` fails. */
@@ -133,6 +133,34 @@ function byHand() {
   calls.pop()?.(["read", "read"]);
   return { key: keys[0] as string, rights, identifies, calls, recheck };
 }
+
+test("a requested recheck that fails suspends a level until a decision arrives", () => {
+  const { key, rights, identifies, calls, recheck } = byHand();
+  recheck();
+  identifies.pop()?.({ id: "ann" });
+  expect(rights.levelOf(key)).toBe("read");
+  calls.pop()?.(undefined);
+  expect(rights.levelOf(key)).toBeUndefined();
+  rights.retry();
+  rights.ask();
+  calls.pop()?.(["read"]);
+  expect(rights.levelOf(key)).toBe("read");
+  recheck();
+  identifies.pop()?.("unavailable");
+  expect(rights.isUnverified).toBe(true);
+});
+
+test.for(["identify", "decide"])("a right outlasts one periodic recheck in which %s fails, and not two", (failing) => {
+  const { key, rights, identifies, calls } = byHand();
+  const holds = [1, 2].map(() => {
+    rights.recheckAll();
+    rights.ask();
+    identifies.pop()?.(failing === "identify" ? "unavailable" : { id: "ann" });
+    calls.pop()?.(failing === "decide" ? undefined : ["read", "read"]);
+    return !rights.isUnverified && rights.levelOf(key) === "read";
+  });
+  expect(holds).toEqual([true, false]);
+});
 
 /** A retry, and a recheck that began later, are under way. */
 function overlapping() {

@@ -92,7 +92,8 @@ export class Rights {
 
   /** Undefined while there is no decision that counts. */
   levelOf(key: string): Level | undefined {
-    return this.rules.levelOf(key) ?? (this.#suspended.has(key) ? undefined : this.#decided.get(key));
+    const decided = this.#decided.get(key);
+    return this.rules.levelOf(key) ?? (decided !== "none" && this.#suspended.has(key) ? undefined : decided);
   }
 
   /** Whether a recheck waits for `identify`. */
