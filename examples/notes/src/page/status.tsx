@@ -11,7 +11,7 @@ export function useHasStorageFailed({ team }: Workspace): boolean {
 }
 
 export function SaveStatus({ node }: { node: BaseNode }) {
-  const { status, hasUnsent } = useSaveState(node);
+  const { status, hasUnsent, isOnline } = useSaveState(node);
   useEffect(() => {
     const askFirst = (event: Event) => event.preventDefault();
     if (status === "saving") addEventListener("beforeunload", askFirst);
@@ -19,6 +19,7 @@ export function SaveStatus({ node }: { node: BaseNode }) {
   }, [status]);
   let words: string = status;
   if (status === "offline" && hasUnsent) words = "offline, saved here";
+  if (status === "not saved" && !isOnline) words = "offline, not saved";
   // The line above the status leads to the changes that were set aside.
   if (status === "set aside") words = "all else is saved";
   return (
