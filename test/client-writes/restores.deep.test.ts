@@ -1,14 +1,5 @@
 // Restores of the server with authors who return late or share a storage, and restores of a device.
-import {
-  boundedCounter,
-  createNode,
-  createUndoManager,
-  gCounter,
-  orMap,
-  orSet,
-  list,
-  pnCounter,
-} from "coppice";
+import { boundedCounter, createNode, createUndoManager, gCounter, orMap, orSet, list, pnCounter } from "coppice";
 import { checkRows, defineTable, openTable, transact, unchecked } from "coppice/collections";
 import type { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";

@@ -160,6 +160,7 @@ it.for([...new Set([...FAILED_CLOSES, ...seeds(8)])])("each write counts once or
     const { tabs, writes, unsaved } = course;
     const rows = rowsOf(site.server);
     const ends = tabs.map((tab) => [statusOf(tab), rowsOf(tab)]);
+    const expected = tabs.map((tab) => [finalStatusOf(tab), rows]);
     const states = await (tabs[0] as Device).node.listSetAside();
     const aside = states
       .flatMap((state) => state.writes ?? [])
@@ -173,6 +174,6 @@ it.for([...new Set([...FAILED_CLOSES, ...seeds(8)])])("each write counts once or
     );
     await Promise.allSettled([...tabs, site.server].map(({ node }) => node.close()));
     expect(faults).toEqual([]);
-    expect(ends).toEqual(tabs.map((tab) => [finalStatusOf(tab), rows]));
+    expect(ends).toEqual(expected);
   }, seed),
 );

@@ -474,7 +474,7 @@ export class SimProcess {
     const { roster, machine } = this.setup;
     const hasStopped = (): boolean => this.#hasStopped;
     return {
-      driver: { isClient: false },
+      driver: { isClient: false, id: "" },
       get isStopped() {
         return hasStopped();
       },

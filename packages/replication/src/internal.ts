@@ -2,6 +2,9 @@
 import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatGroupId } from "@coppice/storage";
 import { abortable } from "@coppice/storage/basics";
+import { SWALLOWED, SWALLOWS } from "./clients/common/refusal-reasons.ts";
+import { keepCopy } from "./clients/protocol/writes/clashes.ts";
+import type { Group } from "./core/directory/group.ts";
 import { confirmedVector } from "./clients/protocol/writes/confirmed-runs.ts";
 import { asProvisional } from "./clients/rebase/provisional-engine.ts";
 import { type Preview, previews } from "./clients/access/permissions/previews.ts";
@@ -75,6 +78,20 @@ export async function awaitPeers(
   host.engine();
   await host.synced(signal && { signal });
   return !host.lacksCopy;
+}
+
+/** Sets a copy of a document aside before a clash: the replica's state, or the `body` of a state with an editor's own edits. */
+export function setAsideCopy(replica: Replica<unknown, unknown>, body?: Uint8Array): void {
+  const { driver } = Replica.host(replica).environment as Role;
+  const { pipeline, table, groups } = driver.core;
+  const group = groups.get(encodeGroupId(replica.id)) as Group;
+  keepCopy(
+    { pipeline, table, notice: driver.notice.bind(driver) },
+    group,
+    body ? SWALLOWED : SWALLOWS,
+    body && { body },
+  );
+  driver.core.flush();
 }
 
 /** Call right after writing initial content to a document that may exist on the server; see `blind-documents.ts`. */

@@ -63,7 +63,9 @@ async function start(checks: readonly Check[] = [rule]) {
     const rows = await openTable(own, cards);
     await expect.poll(() => rows.has("a"), { interval: 2 }).toBe(true);
     const saved = () =>
-      expect.poll(() => saveState(own).getSnapshot(), { interval: 2 }).toMatchObject({ isOnline: true, hasUnsent: false });
+      expect
+        .poll(() => saveState(own).getSnapshot(), { interval: 2 })
+        .toMatchObject({ isOnline: true, hasUnsent: false });
     return { node: own, rows, link, saved, unlink: () => own.disconnect(server.id) };
   };
   const reasons = () => notices.flatMap(({ code, reason }) => (code === "WRITE_REFUSED" ? [reason] : []));

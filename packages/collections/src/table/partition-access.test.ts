@@ -162,7 +162,8 @@ async function startMove(level: Level) {
     await transact(() => table.put({ ...row, board: "fresh" }), { ack: { replicas: 1 }, ...options });
     await table.delete(["home", 1]);
   };
-  const saved = () => expect.poll(() => saveState(table).getSnapshot(), soon).toMatchObject({ isOnline: true, hasUnsent: false });
+  const saved = () =>
+    expect.poll(() => saveState(table).getSnapshot(), soon).toMatchObject({ isOnline: true, hasUnsent: false });
   const places = (): string[][] => [table, there].map((each) => ["home", "fresh"].filter((at) => each.has([at, 1])));
   return { network, table, move, saved, places };
 }

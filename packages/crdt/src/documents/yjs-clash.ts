@@ -2,14 +2,18 @@
 import * as Y from "yjs";
 import { encodeYjsState } from "./yjs-update.ts";
 
-/** For each document, whether it has new content inside a shared type that does not survive the merge. */
+/**
+ * For each document, whether it has new content inside a shared type that does not survive the merge. Formatting does not count.
+ *
+ * @internal For the other packages of this project.
+ */
 export function losers(a: Y.Doc, b: Y.Doc): [boolean, boolean] {
   const merged = new Y.Doc({ gc: false });
   for (const doc of [a, b]) Y.applyUpdate(merged, encodeYjsState(doc));
   const isLost = (struct: Y.Item | Y.GC, other: Y.Doc): boolean => {
     const { id, length } = struct;
-    if (!(struct instanceof Y.Item) || struct.deleted || id.clock + length <= Y.getState(other.store, id.client))
-      return false;
+    if (!(struct instanceof Y.Item) || struct.deleted || struct.content instanceof Y.ContentFormat) return false;
+    if (id.clock + length <= Y.getState(other.store, id.client)) return false;
     const parent = (struct.parent as Y.AbstractType<unknown>)._item;
     return parent !== null && Y.getItem(merged.store, parent.id).deleted;
   };
@@ -18,7 +22,11 @@ export function losers(a: Y.Doc, b: Y.Doc): [boolean, boolean] {
   return [loses(a, b), loses(b, a)];
 }
 
-/** False if applying an update certainly loses no such content. It takes time in proportion to the update. */
+/**
+ * False if applying an update certainly loses no such content. It takes time in proportion to the update.
+ *
+ * @internal For the other packages of this project.
+ */
 export function mayClash({ store }: Y.Doc, update: Uint8Array): boolean {
   const { structs, ds } = Y.decodeUpdate(update);
   return structs.some((struct) => addsToDeleted(store, struct)) || deletesUnseen(store, Y.mergeDeleteSets([ds]));

@@ -47,7 +47,7 @@ type Server = Awaited<ReturnType<typeof start>>;
 interface Entrance {
   watch(id: string): void;
   unwatch?(id: string): void;
-  /** The last value, the code of an error, or `ended` with the credential. */
+  /** The last value, the code of an error, `ended` with the credential, or `unavailable` after a failed recheck. */
   seen(id: string): unknown;
   /** `written`, or the code of an error. */
   write(id: string): Promise<unknown>;
@@ -86,17 +86,20 @@ async function http({ ws, call }: Server, token = "ann"): Promise<Entrance> {
   const socket = new WebSocket(`${ws}/v1/watch`, { headers: { authorization: `Bearer ${token}` } });
   onTestFinished(() => socket.terminate());
   const seen = new Map<unknown, unknown>();
-  let isEnded = false;
+  let end: string | undefined;
   socket.on("message", (data: Buffer) => {
     const { id, code, value } = JSON.parse(String(data)) as Record<string, unknown>;
     seen.set(id, code ?? value);
   });
-  socket.on("close", (_code, reason) => (isEnded = String(reason) === "TOKEN_REVOKED"));
+  socket.on(
+    "close",
+    (_code, reason) => (end = { TOKEN_REVOKED: "ended", ACCESS_UNAVAILABLE: "unavailable" }[String(reason)]),
+  );
   await once(socket, "open");
   return {
     watch: (watch) => socket.send(JSON.stringify({ watch })),
     unwatch: (unwatch) => socket.send(JSON.stringify({ unwatch })),
-    seen: (id) => (isEnded ? "ended" : seen.get(id)),
+    seen: (id) => end ?? seen.get(id),
     write: async (id) => {
       const { body } = await call("POST", `/v1/groups/${id}/operations`, { token, body: INCREMENT });
       return (body as { code?: string }).code ?? "written";
@@ -156,8 +159,6 @@ describe.for([
       { user: { id: "bob" }, ...WITHOUT_A },
       ...(enter === link ? ([NO, 2] as const) : (["ended", "ended"] as const)),
     ],
-    ["changes nothing while decide fails", {}, { levels: {} }, 2, 2],
-    ["withdraws a decision while identify fails", {}, { beforeIdentify: fail, ...WITHOUT_A }, NO, 2],
   ])("a recheck %s", async ([, before, after, a, b]) => {
     const server = await start();
     Object.assign(server.app, before);
@@ -169,6 +170,31 @@ describe.for([
     await sees(entrance, a, b);
   });
 
+  test.for<[string, Partial<Application>]>([
+    ["decide", { levels: {} }],
+    ["identify", { beforeIdentify: fail }],
+  ])("a recheck in which %s fails suspends reads and writes until it answers", async ([, failing]) => {
+    const server = await start();
+    const working = { levels: { a: "write", b: "read" }, beforeIdentify() {} } as const;
+    Object.assign(server.app, working);
+    const entrance = await watching(server);
+    await sees(entrance, 1);
+    Object.assign(server.app, failing);
+    server.node.recheckAccess({ user: "ann" });
+    await expect.poll(() => server.notices).toContain("ACCESS_UNAVAILABLE");
+    await server.increment("b");
+    const written = entrance.write("a");
+    const { length } = server.app.asked;
+    if (enter === http) expect(await written).toBe("ACCESS_UNAVAILABLE");
+    else await expect.poll(() => server.app.asked.length > length || server.node.clients().length === 0).toBe(true);
+    await (enter === link ? sees(entrance, 2, 1) : sees(entrance, "unavailable"));
+    expect((await server.node.open("a", gCounter)).value()).toBe(1);
+    if (enter === http) return;
+    Object.assign(server.app, working);
+    expect(await written).toBe("written");
+    await sees(entrance, 2);
+  });
+
   test.for([20, 300_000])(
     "a failing group blocks no revocation, with rechecks every %i ms",
     { tags: "deep" },
@@ -178,7 +204,7 @@ describe.for([
       await sees(entrance, 1);
       server.app.levels = { b: "none" };
       server.node.recheckAccess();
-      await sees(entrance, 1, NO);
+      await (enter === link ? sees(entrance, 1, NO) : sees(entrance, "unavailable"));
     },
   );
 
@@ -298,18 +324,6 @@ test.for(["identify", "decide"])("a watch behind an earlier %s is not opened by 
   isHeld = false;
   for (const release of pending) release();
   await expect.poll(() => entrance.seen("a")).toBe(NO);
-});
-
-test("a watch identifies its user again after decide has failed", { tags: "deep" }, async () => {
-  const server = await start();
-  const entrance = await http(server);
-  for (const id of ["a", "b"]) entrance.watch(id);
-  await sees(entrance, 1);
-  server.app.levels = {};
-  server.node.recheckAccess();
-  await expect.poll(() => server.notices).toContain("ACCESS_UNAVAILABLE");
-  server.app.user = undefined;
-  await sees(entrance, "ended");
 });
 
 test("a watch does not repeat identify and decide at once while both fail", async () => {

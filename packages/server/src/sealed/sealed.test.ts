@@ -267,7 +267,7 @@ describe("tables", () => {
       const node = await keeper.offline("wrong");
       const mistaken = rows(K2);
       const wrong = await openTable(node, mistaken);
-      await wrong.synced();
+      await expect(wrong.synced()).rejects.toMatchObject({ code: "NOT_READY" });
       const ours = await openTable(await keeper.client("a"), rows(K1));
       ours.put({ team: "red", id: "1", email: "" });
       await keeper.link(node);

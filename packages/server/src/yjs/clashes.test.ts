@@ -15,7 +15,7 @@ function insertBlock(doc: Y.Doc, index: number, name: string, text: string): voi
 }
 
 /** Ann makes the first line a heading, as ProseMirror's binding does, while Bob extends a line. Returns the copies on each device. */
-async function copiesAfter(extended: number, returning: readonly string[], isClosed = false) {
+async function copiesAfter(extended: number, returning: readonly string[], way?: "closed" | "disconnected") {
   await using office = await Office.start();
   const [ann, bob] = [await office.edit("ann"), await office.edit("bob")];
   const settled = async (user: string) => {
@@ -26,16 +26,22 @@ async function copiesAfter(extended: number, returning: readonly string[], isClo
   for (const [index, text] of ["one", "two"].entries()) insertBlock(ann.doc, index, "p", text);
   await expect.poll(() => blocks(bob.doc).length).toBe(2);
   await settled("ann");
-  for (const user of returning) await office.unplug(user);
+  const { provider } = returning[0] === "ann" ? ann : bob;
+  if (way === "disconnected") provider.disconnect();
+  else for (const user of returning) await office.unplug(user);
   line(bob.doc, extended).insert(3, " more");
   ann.doc.transact(() => {
     blocks(ann.doc).delete(0);
     insertBlock(ann.doc, 0, "h1", "one");
   });
-  if (isClosed) bob.provider.destroy();
+  if (way === "closed") bob.provider.destroy();
   for (const user of ["ann", "bob"]) if (!returning.includes(user)) await settled(user);
   for (const user of returning) {
-    await office.plug(user);
+    if (way === "disconnected") {
+      expect(await settled(user)).toBe("not saved");
+      provider.connect();
+      await expect.poll(() => provider.synced).toBe(true);
+    } else await office.plug(user);
     await settled(user);
   }
   const reader = await office.edit("cat");
@@ -64,5 +70,12 @@ it.for([[["bob"]], [["ann"]], [["ann", "bob"]], [["bob", "ann"]]])(
 );
 
 it("also if the editor was closed", async () => {
-  expect(await copiesAfter(0, ["bob"], true)).toEqual(["bob: set aside, clash, <p>one more</p><p>two</p>"]);
+  expect(await copiesAfter(0, ["bob"], "closed")).toEqual(["bob: set aside, clash, <p>one more</p><p>two</p>"]);
+});
+
+it.for(["ann", "bob"])("so does the provider of %s, if it was disconnected instead", async (user) => {
+  expect(await copiesAfter(0, [user], "disconnected")).toEqual([
+    `${user}: set aside, clash, <p>one more</p><p>two</p>`,
+  ]);
+  expect(await copiesAfter(1, [user], "disconnected")).toEqual([]);
 });

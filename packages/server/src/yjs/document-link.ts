@@ -14,6 +14,7 @@ import { type GroupId, formatGroupId } from "@coppice/storage";
 import { backoffMs, onAbort, pause } from "@coppice/storage/basics";
 import * as Y from "yjs";
 import type { YjsReplica } from "./awareness.ts";
+import { keepLosers } from "./clashes.ts";
 import { emptySubdocumentsOf } from "./empty-subdocuments.ts";
 import { Mirror, type MirrorEnvironment } from "./mirror.ts";
 import { noteFirstContent } from "./moved-subdocuments.ts";
@@ -459,6 +460,11 @@ export class DocumentLink {
         this.#compare(replica);
       } else if (this.#isCurrent) this.#replace();
       return undefined;
+    }
+    if (this.#mirror === undefined && past.held !== undefined && wouldChange(difference(doc, live), live)) {
+      // Edits from while the provider was disconnected may clash with changes that are still on their way.
+      if (!this.#hasWaited && node.login === "accepted") return undefined;
+      keepLosers(node, replica, doc);
     }
     this.#setSource(replica);
     past.user = userOf(node);

@@ -104,6 +104,8 @@ export class YjsProvider implements Disposable {
     synced: false,
   };
   #isDestroyed = false;
+  /** From `disconnect` until the next link has taken the edits, they are in memory only. */
+  #stopHolding: (() => void) | undefined;
 
   /** Throws `TypeError`, `RangeError` or `INVALID_GROUP_ID` for invalid arguments. */
   constructor(node: BaseNode, id: GroupId, doc: Doc, options: YjsProviderOptions = {}) {
@@ -199,7 +201,25 @@ export class YjsProvider implements Disposable {
     this.#join(undefined);
     this.#follows = false;
     if (this.#root === undefined) link?.stop();
+    if (this.#isDestroyed) this.#stopHolding?.();
+    else if (this.#root === undefined && link !== undefined) this.#stopHolding ??= this.#holdEdits();
     this.#report();
+  }
+
+  /** The first edit makes the save state `not saved`. Returns the function that ends that. */
+  #holdEdits(): () => void {
+    const docs = [this.doc];
+    for (const { subdocs } of docs) docs.push(...subdocs);
+    let release: (() => void) | undefined;
+    const hold = (_update: Uint8Array, origin: unknown): void => {
+      if (origin !== this) release ??= internalsOf(this.#node).holdEdits(this.#id);
+    };
+    for (const doc of docs) doc.on("update", hold);
+    return () => {
+      for (const doc of docs) doc.off("update", hold);
+      this.#stopHolding = undefined;
+      release?.();
+    };
   }
 
   /** Disconnects, and ends the awareness and all listeners; idempotent. Destroying the document calls it. */
@@ -314,6 +334,7 @@ export class YjsProvider implements Disposable {
 
   /** Reads each value just before it is reported, because a listener may disconnect. */
   #report(): void {
+    if (this.mode === "write") this.#stopHolding?.();
     const told = this.#told;
     const [former, origin] = [this.#origin, this.#link?.origin];
     this.#origin = origin;

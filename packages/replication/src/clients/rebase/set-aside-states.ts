@@ -21,7 +21,7 @@ export class SetAsideStates {
   readonly #bases = new Map<string, State>();
   /** By group key. */
   readonly corrections: Map<string, Corrections> = new Map();
-  readonly #pipeline: CommitPipeline;
+  readonly pipeline: CommitPipeline;
   readonly #ownsStorage: () => boolean;
   #removals = 0;
   #lastRemoval: Promise<unknown> = Promise.resolve();
@@ -29,13 +29,13 @@ export class SetAsideStates {
   /** @param ownsStorage false in a tab, which does not see the removals of other tabs */
   constructor(pipeline: CommitPipeline, ownsStorage: () => boolean) {
     this.#ownsStorage = ownsStorage;
-    this.#pipeline = pipeline;
+    this.pipeline = pipeline;
   }
 
   keep(state: State, writes: readonly StoredWrite[]): void {
     // This may give the state another serial.
-    this.#pipeline.supersede(state);
-    if (writes.length > 0) this.#pipeline.note(roundNote(state, state.serial, writes));
+    this.pipeline.supersede(state);
+    if (writes.length > 0) this.pipeline.note(roundNote(state, state.serial, writes));
   }
 
   /** Keeps the state that a rebase replaces, unless a stored state has all the writes that it drops. */
@@ -49,7 +49,7 @@ export class SetAsideStates {
     const shared = this.#shared.get(key);
     const held = shared?.epoch === former.epoch && rebase?.lacksEarlier === false && new HeldWrites(shared.vector);
     const isShared = held && rebase.aside.every(({ event }) => held.find(event));
-    if (isShared) this.#pipeline.note(roundNote(shared, serial, writes));
+    if (isShared) this.pipeline.note(roundNote(shared, serial, writes));
     const state = isShared ? shared : this.#keepState(key, { ...former, serial }, writes, rebase);
     if (rebase?.aside.length !== writes.length) return;
     const corrections = this.corrections.get(key) ?? new Corrections(type);
@@ -59,7 +59,7 @@ export class SetAsideStates {
       writes.map((write) => ({ ...write, isCorrected: true })),
     );
     this.corrections.set(key, corrections);
-    corrections.follow(serial, rebase, this.#pipeline.note.bind(this.#pipeline, corrected));
+    corrections.follow(serial, rebase, this.pipeline.note.bind(this.pipeline, corrected));
   }
 
   #keepState(

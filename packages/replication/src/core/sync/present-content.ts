@@ -58,7 +58,8 @@ export function patchFor(
   known: VersionVector,
 ): Omit<State, "kind" | "group"> {
   const { type, state } = engine;
-  const body = patcherOf(type, state)?.patch?.(state, appliedIn(engine, runs), known) as Uint8Array;
+  const events = [...appliedIn(engine, runs)].filter(({ actor, seq }) => !known.covers(actor, seq));
+  const body = patcherOf(type, state)?.patch?.(state, events, known) as Uint8Array;
   const { vector, frontier, time } = engine.meta();
   const firsts = new VersionVector(runs.map(({ actor }) => [actor, known.get(actor) + 1]));
   const named = [...new Set([...runs.map(({ actor }) => actor), ...frontier])];

@@ -4,16 +4,18 @@
  *
  * The device that reconnects last finds the clash, and sets a copy of the losing side aside before it merges.
  */
-import { rebaserOf } from "@coppice/crdt";
-import { formatGroupId } from "@coppice/storage";
+import { rebaserOf, unixMs } from "@coppice/crdt";
+import { type GroupSnapshot, formatGroupId } from "@coppice/storage";
 import type { Group } from "../../../core/directory/group.ts";
 import { eventsOf } from "../../../core/events/run-parts.ts";
 import { Run } from "../../../core/events/run.ts";
+import type { GroupEngine } from "../../../core/group/engine.ts";
+import type { CommitPipeline } from "../../../core/lifecycle/commit-pipeline.ts";
+import type { GroupTable } from "../../../core/lifecycle/group-table.ts";
 import { stateToKeep } from "../../../core/group/kept-state.ts";
 import type { Events, State } from "../../../core/wire/messages.ts";
 import { SWALLOWED, SWALLOWS } from "../../common/refusal-reasons.ts";
-import type { SetAsideStates } from "../../rebase/set-aside-states.ts";
-import { setAsideWrite } from "../../rebase/set-aside-writes.ts";
+import { roundNote } from "../../rebase/set-aside-writes.ts";
 import type { ClientCore } from "../client-core.ts";
 
 /** Whether the server's whole state must decide before a message is applied. */
@@ -29,25 +31,34 @@ export function losersOf({ engine }: Group, { body }: State): readonly boolean[]
   return (engine && rebaserOf(engine.type)?.losers?.(engine.type.decode(body), engine.state)) ?? [];
 }
 
-/** Sets a copy of each losing side aside. The own edits are still sent, so a copy names only the last of them. */
-export function keepLosers(
-  core: ClientCore,
-  states: SetAsideStates,
-  group: Group,
-  theirs: State,
-  nextSerial: () => number,
+/** Sets a copy of each losing side aside. */
+export function keepLosers(core: CopyEnvironment, group: Group, theirs: State): void {
+  const [isTheirs, isOurs] = losersOf(group, theirs);
+  const { vector, frontier, time, body } = theirs;
+  if (isTheirs) keepCopy(core, group, SWALLOWS, { vector, frontier, time, body });
+  if (isOurs) keepCopy(core, group, SWALLOWED);
+}
+
+interface CopyEnvironment {
+  readonly pipeline: Pick<CommitPipeline, "supersede" | "note">;
+  readonly table: Pick<GroupTable, "nextSerial">;
+  readonly notice: ClientCore["notice"];
+}
+
+/** Sets the state of a loaded group aside, or `other` in its place. The edits are still sent, so one entry stands for them all. */
+export function keepCopy(
+  core: CopyEnvironment,
+  { engine, id }: Group,
+  reason: string,
+  other?: Partial<GroupSnapshot>,
 ): void {
-  const { engine, id } = group;
-  const run = engine?.ownRuns().at(-1);
-  const last = run && [...eventsOf(run)].at(-1);
-  if (engine === undefined || last === undefined) return;
-  for (const [side, loses] of losersOf(group, theirs).entries()) {
-    if (!loses) continue;
-    const { vector, frontier, time, body } = theirs;
-    const state = { ...stateToKeep(engine), ...(side === 0 && { vector, frontier, time, body }), serial: nextSerial() };
-    const reason = side === 0 ? SWALLOWS : SWALLOWED;
-    states.keep(state, [setAsideWrite(engine.type, last, reason)]);
-    const message = `group ${formatGroupId(id)}: ${reason}; a copy with that text is in node.listSetAside()`;
-    core.notice("SET_ASIDE", message, { group: id });
-  }
+  const serial = core.table.nextSerial();
+  const state = { ...stateToKeep(engine as GroupEngine), ...other, serial };
+  core.pipeline.supersede(state);
+  core.pipeline.note(
+    roundNote(state, state.serial, [{ id: `clash:${serial}`, time: unixMs(state.time), keys: [], reason }]),
+  );
+  core.notice("SET_ASIDE", `group ${formatGroupId(id)}: ${reason}; a copy with that text is in node.listSetAside()`, {
+    group: id,
+  });
 }
