@@ -2,6 +2,7 @@ import { createNode, gCounter, memoryStorage, parseShareLink } from "coppice";
 import { libp2pTransport, pairing } from "coppice/libp2p";
 import { relays, startRelay } from "coppice/relay";
 import { openSpaces } from "coppice/spaces";
+import { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
 import { describeInEngines } from "./engines.ts";
 import { PageServer, bundlePage } from "./page-server.ts";
@@ -47,7 +48,8 @@ describeInEngines("a page with the option relays", (engine) => {
     const clients = libp2pTransport({ listen, allow: "any", relays: relays(relay.addresses()) });
     await using node = await createNode({
       types: [gCounter],
-      storage: memoryStorage(),
+      // A peer in memory does not count for a page that has a disk.
+      storage: new SimulatedDisk().backend(),
       transport,
       clients,
       onNotice() {},
