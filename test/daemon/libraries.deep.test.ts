@@ -181,10 +181,13 @@ test("a broken library is named, and neither stored documents nor those of a pee
     const said = (event: string): string[] => daemon.log.flatMap((line) => (line.event === event ? line.message : []));
     await until(async () => said("notice").filter((text) => text.includes("half installed")).length === TYPES.length);
     expect(said("library-failed")).toHaveLength(LIBRARIES.length);
-    expect(await (await write(daemon, "yjs")).json()).toMatchObject({
-      code: "INTERNAL",
-      detail: expect.stringContaining("the package yjs cannot be loaded: half installed"),
-    });
+    for (const answer of [await (await write(daemon, "yjs")).json(), await get(daemon, "groups/yjs/value")])
+      expect(answer).toMatchObject({
+        code: "INTERNAL",
+        detail: expect.stringContaining("the package yjs cannot be loaded: half installed"),
+      });
+    // Until the first copy has ended, every editor gets `NOT_READY`.
+    await expect.poll(() => get(daemon, "ready"), { timeout: 60_000 }).toEqual({ status: "ok" });
     for (const path of ["yjs/new", "automerge-repo"])
       expect(String((await once(connect(daemon, path), "close"))[1])).toBe("INTERNAL");
     expect(await daemon.stop("SIGTERM")).toBe(0);

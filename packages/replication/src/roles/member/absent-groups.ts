@@ -6,6 +6,7 @@ import type { ReadHandle } from "../../core/sync/consistency/member-reads.ts";
 import { ReplicationError } from "../../error.ts";
 import type { Driver } from "../../node/driver.ts";
 import { ALONE_AFTER_MS } from "../../node/peer-waits.ts";
+import { checkLoaded } from "../../node/replica/group-host.ts";
 import type { PeerId } from "../../transport.ts";
 import { WAIT_MS, waitFor } from "../../basics/waiting.ts";
 import type { Completeness } from "./completeness.ts";
@@ -70,7 +71,7 @@ export class AbsentGroups {
   /**
    * Fetches a group from the linked peers, and resolves to whether one of them has it. Rejects with `TIMEOUT` if a peer that is
    * likely to have it does not deliver, with `NOT_READY` if this member lacks its data and no peer can answer in its place, with
-   * `CLOSED`, or with the signal's reason.
+   * `GROUP_DEGRADED` if this member cannot load the group, with `CLOSED`, or with the signal's reason.
    */
   async fetch(id: GroupId, signal: AbortSignal | undefined): Promise<boolean> {
     if (this.isDialling) await this.firstLink(signal);
@@ -103,8 +104,11 @@ export class AbsentGroups {
       if (witnesses.includes(id) && !witnesses.some((other) => read.points.has(other))) return true;
       return performance.now() - askedAt < PROBE_MS || this.#membership.survey.awaits(peer);
     };
+    // The events that a peer has named never arrive in a group that cannot be loaded, such as one whose library is broken.
+    const isStuck = (): boolean =>
+      core.groups.view(topic.key)?.phase === "failed" && [...read.awaited].some((id) => read.points.has(id));
     const begin = (done: () => void): (() => void) => {
-      wake = () => void ([...read.awaited].some(isNeeded) || done());
+      wake = () => void ((!isStuck() && [...read.awaited].some(isNeeded)) || done());
       wake();
       return driver.subscriptions.ticks.add(wake);
     };
@@ -114,6 +118,8 @@ export class AbsentGroups {
         `${nameOf(topic.key)} has not arrived from ${[...read.awaited].join(", ")}; try again`,
       );
     await waitFor({ environment: driver, timeoutMs: WAIT_MS, signal, begin, late }).finally(read.cancel);
+    const stuck = isStuck() ? core.groups.get(topic.key) : undefined;
+    if (stuck !== undefined) checkLoaded(stuck);
     return read;
   }
 

@@ -93,7 +93,11 @@ export class Consistency {
     const { absentGroups: absent, completeness } = new NodeInternals(context.node);
     if (absent === undefined) return completeness.check();
     if (!completeness.lacksData && !(absent.isBehind && absent.isInDoubt(id))) return;
-    await withDeadline(context, this.#timeoutMs, (signal) => absent.fetch(id, signal));
+    await withDeadline(context, this.#timeoutMs, (signal) => absent.fetch(id, signal)).catch((error: unknown) => {
+      // The cause names a library that cannot be loaded.
+      const isDegraded = error instanceof ReplicationError && error.code === "GROUP_DEGRADED";
+      throw isDegraded && error.cause instanceof ServerError ? error.cause : error;
+    });
     grant.checkValid();
   }
 
