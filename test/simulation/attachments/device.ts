@@ -31,6 +31,8 @@ export class Device {
   readonly name: string;
   kind: Kind;
   disk: SimulatedDisk = new SimulatedDisk();
+  /** Whether it has the durability `log`, in place of the default. Only then does a proof have to ask it for a sync. */
+  hasLog = false;
   /** The leader first; none while it is down. */
   pages: Page[] = [];
   /** Counts its kills and closed tabs, each of which may fail a call. */
@@ -91,6 +93,7 @@ export class Device {
       types: world.isSealed ? [sealedLog] : attachmentTypes,
       storage: this.kind === "tabs" ? backend : createGroupStore(backend, { compression: "none" }),
       onNotice: ({ code, message }: Notice) => world.trace?.(`  notice on ${this.name}: ${code} ${message}`),
+      ...(this.hasLog && { durability: "log" as const }),
       ...this.#role(transport),
     };
     const node = await (this.isClient

@@ -26,10 +26,12 @@ export class World {
   readonly counts: Map<string, number> = new Map();
   readonly trace: ((line: string) => void) | undefined;
   readonly violations: Violation[] = [];
+  readonly #durabilities: Random;
   #names = 0;
 
   constructor(seed: number, trace: ((line: string) => void) | undefined) {
     const random = (this.random = new Random(seed, "attachments"));
+    this.#durabilities = new Random(seed, "durabilities");
     this.trace = trace;
     const faults = { delayMs: [1, random.pick([3, 30, 120])] } as const;
     this.network = createMemoryNetwork({ seed, redialMs: [100, 800], faults });
@@ -49,7 +51,10 @@ export class World {
   }
 
   newDevice(kind: Kind): Device {
-    return new Device(`${kind}${this.#names++}`, kind, this);
+    const device = new Device(`${kind}${this.#names++}`, kind, this);
+    device.hasLog = this.#durabilities.chance(0.5);
+    if (device.hasLog) this.trace?.(`${device.name} has the durability log`);
+    return device;
   }
 
   get hub(): Device {
