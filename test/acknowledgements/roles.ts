@@ -132,7 +132,11 @@ export class Stage {
   /** Starts `near`. Of tabs, the first one leads. */
   async node(role: Role, options: NodeOptions = {}): Promise<Node> {
     if (role === "fleet server") return await this.start({ fleet: this.#journal(), fleetPollMs: 5000 });
-    const own = { storage: this.near.storage(), ...(role.endsWith("client") && { user: "ann", credential: "ann" }), ...options };
+    const own = {
+      storage: this.near.storage(),
+      ...(role.endsWith("client") && { user: "ann", credential: "ann" }),
+      ...options,
+    };
     if (role === "single node") return await this.start(own);
     const transport = () => this.network.transport("near");
     if (!role.startsWith("tab")) return await this.start({ ...own, transport: transport() });

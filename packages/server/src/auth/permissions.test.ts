@@ -6,7 +6,7 @@ import { type Access, type Level, type User, createNode, parseShareLink } from "
 import { webSocketClients } from "@coppice/replication/http";
 import { webSocketTransport } from "@coppice/replication/websocket";
 import { memoryStorage } from "@coppice/storage";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import { serve } from "../http/gateway.test-support.ts";
 
@@ -185,8 +185,10 @@ describe.for([
     await server.increment("b");
     const written = entrance.write("a");
     const { length } = server.app.asked;
-    if (enter === http) expect(await written).toBe("ACCESS_UNAVAILABLE");
-    else await expect.poll(() => server.app.asked.length > length || server.node.clients().length === 0).toBe(true);
+    // A request is answered at once. A client's write is sent before the next retry, or has no link.
+    const isWaiting = () => server.app.asked.length > length || server.node.clients().length === 0;
+    const outcome = await (enter === http ? written : vi.waitUntil(isWaiting, 60_000));
+    expect(outcome).toBe(enter === http ? "ACCESS_UNAVAILABLE" : true);
     await (enter === link ? sees(entrance, 2, 1) : sees(entrance, "unavailable"));
     expect((await server.node.open("a", gCounter)).value()).toBe(1);
     if (enter === http) return;

@@ -27,6 +27,11 @@ async function copiesAfter(extended: number, returning: readonly string[], way?:
   await expect.poll(() => blocks(bob.doc).length).toBe(2);
   await settled("ann");
   const { provider } = returning[0] === "ann" ? ann : bob;
+  const reconnect = async (user: string) => {
+    expect(await settled(user)).toBe("not saved");
+    provider.connect();
+    await expect.poll(() => provider.synced).toBe(true);
+  };
   if (way === "disconnected") provider.disconnect();
   else for (const user of returning) await office.unplug(user);
   line(bob.doc, extended).insert(3, " more");
@@ -37,11 +42,7 @@ async function copiesAfter(extended: number, returning: readonly string[], way?:
   if (way === "closed") bob.provider.destroy();
   for (const user of ["ann", "bob"]) if (!returning.includes(user)) await settled(user);
   for (const user of returning) {
-    if (way === "disconnected") {
-      expect(await settled(user)).toBe("not saved");
-      provider.connect();
-      await expect.poll(() => provider.synced).toBe(true);
-    } else await office.plug(user);
+    await (way === "disconnected" ? reconnect(user) : office.plug(user));
     await settled(user);
   }
   const reader = await office.edit("cat");

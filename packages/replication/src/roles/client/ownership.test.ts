@@ -193,7 +193,7 @@ describe("a storage belongs to one user", () => {
       { credential: [] },
       {},
     ])
-      await expect(site.visit(options), JSON.stringify(options)).rejects.toMatchObject(REFUSED);
+      await expect(site.visit(options)).rejects.toMatchObject(REFUSED);
     await site.signIn({ credential: () => "ann@!2" });
     await expect.poll(() => there.value()).toEqual({ offline: "x" });
   });
