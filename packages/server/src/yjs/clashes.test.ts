@@ -1,5 +1,5 @@
 // Text that a concurrent change of a Yjs document swallows.
-import { saveState } from "@coppice/replication";
+import { eraseClient, saveState } from "@coppice/replication";
 import { expect, it } from "vitest";
 import * as Y from "yjs";
 import { Office } from "./office.test-support.ts";
@@ -29,6 +29,7 @@ async function copiesAfter(extended: number, returning: readonly string[], way?:
   const { provider } = returning[0] === "ann" ? ann : bob;
   const reconnect = async (user: string) => {
     expect(await settled(user)).toBe("not saved");
+    await expect(eraseClient(await office.device(user))).rejects.toMatchObject({ code: "NOT_REPLICATED" });
     provider.connect();
     await expect.poll(() => provider.synced).toBe(true);
   };
