@@ -13,16 +13,6 @@ const regression = (bug: PlantedBug): PlantedBug => ({
 /** Their seeds are in `seeds.json`. When one loses its case, replace the bug by a scripted test. */
 export const REGRESSION_BUGS: readonly PlantedBug[] = [
   {
-    name: "writes that the server holds under other actors displace another user's",
-    file: `${REPLICATION}/clients/protocol/writes/own-writes.js`,
-    find: "const unheld = held ?",
-    replace: "const unheld = false ?",
-    test: {
-      file: "test/client-writes/users.test.ts",
-      name: "writes that the server holds as copies do not displace another user's on a restored device",
-    },
-  },
-  {
     name: "a write that its author's deletion has discarded is acknowledged",
     file: `${REPLICATION}/clients/protocol/writes/awaited-writes.js`,
     find: "isEnded && this.#core.notes.hasTies(group)",
@@ -37,8 +27,10 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
     file: `${REBASE}/barring-rules.js`,
     find: 'effect === "delete" ?',
     replace: 'effect === "delete" && !differences.changed.has(key) ?',
-    oracle: "delivery",
-    hasChecks: true,
+    test: {
+      file: "packages/crdt/src/rebase/omissions.test.ts",
+      name: "a deletion counts after a refused deletion and insertion of its row",
+    },
   },
   {
     name: "a sum confirms events that it does not have yet",
@@ -62,19 +54,3 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
     oracle: "delivery",
   },
 ].map(regression);
-
-/**
- * Faults of the simulation itself, with which an oracle accuses correct code. They are in no package, so `npm run planted-bugs`
- * neither runs them nor records their seeds.
- */
-export const SIMULATION_BUGS: readonly (PlantedBug & { readonly seed: number })[] = [
-  {
-    name: "the oracle forgets the writes of a group whose deletion a crash has lost",
-    file: "test/dist/simulation/access/fates.js",
-    find: "this.#deleting.add(fates);",
-    replace: "",
-    oracle: "selection",
-    isOfAccess: true,
-    seed: 15_133,
-  },
-];

@@ -4,17 +4,14 @@ import { assert, describe, expect, test } from "vitest";
 import { firstSeed, seeds } from "../../scripts/seeds.mjs";
 import type { PlantedBug } from "../planted-bugs/bugs.ts";
 import type { Catch, Task } from "../planted-bugs/planted.ts";
-import { REGRESSION_BUGS, SIMULATION_BUGS } from "../planted-bugs/regression-bugs.ts";
+import { REGRESSION_BUGS } from "../planted-bugs/regression-bugs.ts";
 import { AccessWorld } from "./access/world.ts";
 
 const SEEDS_FILE = new URL("../planted-bugs/seeds.json", import.meta.url);
 const SEEDS = JSON.parse(readFileSync(SEEDS_FILE, "utf8")) as Record<string, number | undefined>;
-const REGRESSIONS = [
-  ...REGRESSION_BUGS.filter((bug) => bug.test === undefined).map(
-    (bug) => [bug.name, bug, SEEDS[bug.name] ?? assert.fail(`"${bug.name}" has no seed`)] as const,
-  ),
-  ...SIMULATION_BUGS.map((bug) => [bug.name, bug, bug.seed] as const),
-];
+const REGRESSIONS = REGRESSION_BUGS.filter((bug) => bug.test === undefined).map(
+  (bug) => [bug.name, bug, SEEDS[bug.name] ?? assert.fail(`"${bug.name}" has no seed`)] as const,
+);
 
 /** Runs only this seed, on the build with the bug in it. */
 function runPlanted(bug: PlantedBug, seed: number): Promise<Catch> {

@@ -21,6 +21,17 @@ import {
   update,
 } from "./scenario.test-support.ts";
 
+test("a deletion counts after a refused deletion and insertion of its row", () => {
+  for (const earlier of [
+    [remove("a"), put("a")].map(refused),
+    [refused(together(remove("a"), put("a")))],
+    [refused(put("x"))],
+  ])
+    expect(lastOutcome(...earlier, remove("a"))).toBe("counts");
+  expect(lastOutcome(refused(remove("a")), put("a"), remove("a"))).toBe("counts");
+  expect(lastOutcome(refused(put("x")), update("x"), remove("x"))).toBe("counts");
+});
+
 describe("a write is set aside if it", () => {
   test("is an undo after a replacement has taken over a deletion", () => {
     const later = [replaceAll("b"), asUndo(update("b", "b"))];
