@@ -111,6 +111,13 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     "ownerOf(record) === undefined ||",
     "true ||",
   ),
+  bug(
+    "events from before an access are pushed",
+    "secrecy",
+    "clients/serving/client",
+    "this.#latestBefore.get(group) ?? 0",
+    "0",
+  ),
   // Own writes
   bug(
     "a snapshot drops own events",

@@ -51,7 +51,7 @@ test.for([
   const ended = new Promise((resolve) => provider.once(isRestored ? "replaced" : "sync", () => resolve(0)));
   provider.connect();
   // The offline client has no copy, unless the other editor's write stands for one.
-  await Promise.allSettled([(await client.open(NOTE, note)).synced()]);
+  await Promise.allSettled([copy.synced()]);
   expect(copy.value().body).toBe("");
   await client.connect("memory:/server");
   await ended;

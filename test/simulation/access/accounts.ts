@@ -18,6 +18,8 @@ export const APPLICATION_OUTAGE_MS: number = ANSWER_AGE_MS_MAX + 2000;
 /** A requested recheck. It is the first call of `identify` after the request, and then the first decision of each group. */
 interface Request {
   readonly prefix: string;
+  /** The last credential that was accepted before it. A later one is identified afresh anyway. */
+  readonly token: string;
   /** The number of the last question before that call of `identify` succeeded. */
   identifiedAfter?: number;
   readonly decided: Set<string>;
@@ -36,7 +38,8 @@ export class Answers {
 
   /** An empty `user` stands for all. */
   requested(user: string, prefix: string): void {
-    if (this.users.some((id) => user === "" || id === user)) this.requests.push({ prefix, decided: new Set() });
+    const [token, { id } = { id: "" }] = [...this.tokens].at(-1) ?? [];
+    if (token !== undefined && (user === "" || id === user)) this.requests.push({ prefix, token, decided: new Set() });
   }
 
   permits(key: string, needed: Level, now: number): boolean {
@@ -105,17 +108,17 @@ export class Accounts {
   /** Reads the database now, and gives the answer later. `answers` travels in the claims, for `decide`. */
   identify(answers: Answers, token: string, give: (identity: User | "refused" | "unavailable") => void): void {
     const user = this.#tokens.get(token);
-    const requests = answers.tokens.has(token)
-      ? answers.requests.filter((each) => each.identifiedAfter === undefined)
-      : [];
+    const requests = answers.requests.filter((each) => each.token === token && each.identifiedAfter === undefined);
+    this.#stage.log?.("identify", `${token}${requests.length > 0 ? ", as requested" : ""}`);
     this.#later((hasFailed) => {
       if (hasFailed && requests.length > 0) answers.tokens.delete(token);
       if (hasFailed) return give("unavailable");
-      for (const request of requests) request.identifiedAfter = this.#count;
       if (user === undefined || (user.expiresAt ?? 0) <= this.#stage.now()) {
         answers.tokens.delete(token);
         return give("refused");
       }
+      if ([...answers.tokens.keys()].at(-1) === token)
+        for (const request of requests) request.identifiedAfter = this.#count;
       answers.tokens.set(token, { ...user, atMs: this.#stage.now() });
       give({ ...user, claims: { answers } });
     });
@@ -130,6 +133,10 @@ export class Accounts {
       .map((key) => ({ key, level: isOdd ? this.#stage.random.pick(this.#choices) : this.levelOf(user.id, key) }));
     this.#later((hasFailed) => {
       const atMs = this.#stage.now();
+      this.#stage.log?.(
+        "decide",
+        `${question} ${hasFailed ? "fails" : "answers"} for ${user.id}: ${found.map(({ key }) => key).join(" ")}`,
+      );
       for (const { prefix, identifiedAfter = Infinity, decided: done } of requests)
         for (const { key } of found) {
           if (question <= identifiedAfter || !key.startsWith(prefix) || done.has(key)) continue;

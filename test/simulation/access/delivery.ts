@@ -20,7 +20,7 @@ export function findMisplaced(ledger: Ledger, key: string, epoch: number, conten
       findWrongWinner(
         present.filter(({ target }) => target === name),
         content.keys[name],
-        (write) => isEmptyDeletion(ledger.writes, write),
+        ledger.writes.filter((write) => write.key === key),
       ),
     ),
   ];
@@ -49,17 +49,22 @@ function isEmptyDeletion(all: readonly Write[], write: Write): boolean {
   return write.kind === "delete" && last?.kind === "delete";
 }
 
-/** `writes`: the assignments and deletions of one key that the members have, in the order in which they were made. */
+/** `writes`: the assignments and deletions of one key that the members have, in the order in which they were made. `all`: every write to the group. */
 function findWrongWinner(
   writes: readonly Write[],
   value: string | undefined,
-  isEmpty: (write: Write) => boolean,
+  all: readonly Write[],
 ): string | undefined {
   const live = writes.filter((write) => write.kind === "set" && !writes.some((other) => mayHaveSeen(other, write)));
   const winner = writes.find(({ id }) => id === value);
-  if (winner === undefined) return live[0] && `${live[0].id} is removed by a write that did not see it`;
+  // A rebased deletion also covers a value that its author has seen deleted by a write which a restore has lost.
+  const isDeletedAgain = (set: Write): boolean =>
+    writes.some(({ kind, events }) => kind === "delete" && events.length > 1) &&
+    all.some((other) => other.kind === "delete" && other.target === set.target && mayHaveSeen(other, set));
+  const removed = winner === undefined ? live.find((set) => !isDeletedAgain(set)) : undefined;
+  if (winner === undefined) return removed && `${removed.id} is removed by a write that did not see it`;
   const isRebased = winner.events.length > 1;
-  const successor = writes.find((write) => write.seen.keys[write.target] === winner.id && !isEmpty(write));
+  const successor = writes.find((write) => write.seen.keys[write.target] === winner.id && !isEmptyDeletion(all, write));
   // A deletion removes only the events that it saw, which may be one of two copies. A write that is rebased on a state without the
   // value does not replace it. A deletion is set aside then, unless a server had confirmed it before.
   const wasUnseen = ({ base, kind, wasLost }: Write): boolean =>

@@ -83,7 +83,6 @@ export class Fates {
 
   /** The client removes or advances a group's marks before it sends. It knows what has left since, but its next process does not. */
   released(key: string, remaining?: Readonly<Record<string, number>>): void {
-    if (this.#ledger.verdicts === undefined) return;
     for (const fate of this.#of(key))
       if (!remaining || fate.write.events.some(({ actor, seq }) => seq <= (remaining[actor] ?? 0)))
         fate.isUnmarked = true;

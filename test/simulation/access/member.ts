@@ -111,6 +111,7 @@ export class Member {
         discovered: () => stage.violate("integrity", `${name} dials an address that a client gave`),
         rechecked: (user, prefix) => {
           if (user === "forged") stage.violate("integrity", `${name} takes a client's recheck`);
+          stage.log?.(name, `is asked to recheck "${user}" below "${prefix}"`);
           for (const { answers } of this.#links.values()) answers.requested(user, prefix);
         },
         notice: (code, message, about) => {

@@ -603,8 +603,11 @@ export class ServerLink implements CoreRole {
   #onAccess(server: Peer, { selection: key, level, isUnconditional }: Omit<Access, "kind">): void {
     const { selection, groups } = this.#core;
     if (level === "refused") {
-      const group = this.#isAnswered(key) ? groups.get(key) : undefined;
-      return group && this.writes.onRefused(server, group);
+      const group = groups.get(key);
+      if (this.#isAnswered(key)) return group && this.writes.onRefused(server, group);
+      // Below a prefix a group has no level of its own, without which nothing settles an epoch that the server has lost.
+      if (group !== undefined && group.epoch > 1 && selection.replicates(key)) selection.add(key);
+      return;
     }
     this.writes.uploads.bundles.onAccess(key, level);
     if (level === "unselected") this.answers.deselected(key);

@@ -107,7 +107,9 @@ export class Client extends Peer {
   toldLogin = "";
   rulesHash = "";
   /** When it was last given the right to read a group or a prefix on this link, in Unix milliseconds. */
-  grantedAt = 0;
+  #grantedAt = 0;
+  /** The latest event that a group had when it was given that right. Its time may be ahead of this node's clock. */
+  readonly #latestBefore = new WeakMap<Group, HybridTime>();
   /** Whether it runs a version that is refused. Its messages are ignored. */
   declare isOutdated: true | undefined;
   /** When the link ends unless a credential counts by then, and what else is due when; in steady milliseconds. */
@@ -162,8 +164,18 @@ export class Client extends Peer {
     return origin.includes(this.#shortNode) && origin.startsWith(this.origin);
   }
 
-  override isBeforeAccess(time: HybridTime): boolean {
-    return unixMs(time) < this.grantedAt;
+  /** It may read more from now on. `groups`: those of them whose earlier events may still be published. */
+  granted(now: number, groups: readonly Group[]): void {
+    this.#grantedAt = now;
+    for (const group of groups) if (group.engine !== undefined) this.#latestBefore.set(group, group.engine.time);
+  }
+
+  override get reader(): string | undefined {
+    return this.user;
+  }
+
+  override isBeforeAccess(group: Group, time: HybridTime): boolean {
+    return unixMs(time) < this.#grantedAt || time <= (this.#latestBefore.get(group) ?? 0);
   }
 
   override get isPartial(): boolean {

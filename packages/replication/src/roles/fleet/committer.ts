@@ -190,7 +190,7 @@ export class Committer {
   #keep(state: Superseded): Promise<void> {
     const { journal, health } = this.#environment;
     const { key: name, value: body } = encodeSuperseded(state, this.#environment.now());
-    const lost = `a superseded state of group ${formatGroupId(state.id)} cannot be stored`;
+    const lost = `a set-aside state of group ${formatGroupId(state.id)} cannot be stored`;
     return this.#repeat(() =>
       splitting([state], {
         attempt: () => journal.keep({ kind: SUPERSEDED, name, body }).then(() => health.progress("commits")),

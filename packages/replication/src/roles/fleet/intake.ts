@@ -217,7 +217,7 @@ export class Intake {
     if (stored.includes(engine.vector)) return;
     const isDeleted = epoch > engine.epoch;
     const cause = isDeleted ? "was deleted" : "was created with another type";
-    const message = `group ${formatGroupId(group.id)} ${cause} by another server; the write is kept only as a superseded state`;
+    const message = `group ${formatGroupId(group.id)} ${cause} by another server; the write is set aside`;
     const error = new ReplicationError(isDeleted ? "GROUP_DELETED" : "TYPE_CONFLICT", message);
     this.refuse(engine, { stored: stored.clone(), error });
     core.pipeline.withdraw(group);

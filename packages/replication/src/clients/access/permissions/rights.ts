@@ -284,10 +284,10 @@ export class Rights {
     const keys = purpose === "batch" ? [...open, ...(this.#byKind(this.#wanted).get(kind) ?? [])] : [];
     // A group keeps its place and size, so that frequent rechecks do not restart the search.
     for (const key of keys) this.#failed.set(key, { serial, size: this.#failed.get(key)?.size ?? half(keys.length) });
-    const lost = [...open, ...keys].filter(
-      (key) => this.#strict.has(key) && (this.#decided.get(key) ?? "none") !== "none",
-    );
-    for (const key of lost) this.#suspended.add(key);
+    // That includes groups without a decision, which an earlier call may still bring.
+    const strict = [...open, ...keys].filter((key) => this.#strict.has(key));
+    for (const key of strict) this.#suspended.add(key);
+    const lost = strict.filter((key) => (this.#decided.get(key) ?? "none") !== "none");
     const [key = ""] = open;
     const failure = this.#failed.get(key);
     if (size > 1 || failure === undefined) return lost;
