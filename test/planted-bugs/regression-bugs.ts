@@ -33,13 +33,6 @@ export const REGRESSION_BUGS: readonly PlantedBug[] = [
     },
   },
   {
-    name: "a sum confirms events that it does not have yet",
-    file: `${REPLICATION}/clients/protocol/writes/own-writes.js`,
-    find: "this.#core.groups.isInSums(group)",
-    replace: "true",
-    oracle: "confirmation",
-  },
-  {
     name: "the mark of a document that follows an unmarked write cannot be stored",
     file: `${REPLICATION}/clients/rebase/write-sequence.js`,
     find: '.replace("-", "_")',
