@@ -100,7 +100,7 @@ export class Requests {
   }
 
   /** A response is complete. `isGood`: it brought something new, or this node now has everything that the peer has. */
-  answered(peer: Peer, group: Group, isGood: boolean): void {
+  answered(peer: Peer, group: Pick<Group, "key">, isGood: boolean): void {
     peer.requests.prioritized.delete(group.key);
     if (peer.requests.asked.delete(group.key) && !isGood) peer.requests.rested.set(group.key, this.#core.now());
     this.#ended(peer, group.key);
