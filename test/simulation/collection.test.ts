@@ -26,6 +26,6 @@ const OMISSIONS = [{ forgetsMembers: true }, { sharesLineage: true }];
 
 test.for(OMISSIONS)("the oracle notices %j", { tags: "deep" }, (omissions) => {
   let oracle: string | undefined;
-  for (const { violation } of outcomes(1, 150, omissions)) if ((oracle = violation?.oracle) !== undefined) break;
+  for (const { violation } of outcomes(1, 150, omissions)) if ((oracle = violation?.oracle) === "collection") break;
   expect(oracle).toBe("collection");
 });

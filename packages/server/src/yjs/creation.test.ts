@@ -78,7 +78,7 @@ describe("initial content that was edited offline, in a document that exists", (
     // The node has to find the clash by itself.
     bob.doc.destroy();
     await office.plug("bob");
-    await saved(node);
+    await expect.poll(() => saveState(node).getSnapshot()).toMatchObject({ isOnline: true, hasUnsent: false });
     return { node, theirs, ours, editors: [ann, await office.edit("bob", options)] };
   }
 
