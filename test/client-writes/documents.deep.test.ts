@@ -20,6 +20,7 @@ const depthOf = ({ type }: { type: Page }) => ({ tags: type === plain ? [] : ["d
 const limits = { clientMessageBytesMax: 20_000 };
 const IMAGE = { image: "A".repeat(30_000) };
 const SAVED = { status: "saved on the server", hasUnsent: false };
+const HELD = { status: "not saved", hasUnsent: false };
 
 describe.for(SETTINGS)("a value above the limit, in $name, with tabs: $hasTabs", (setting) => {
   it("is set aside alone, and leaves the editor's document", depthOf(setting), async () => {
@@ -116,7 +117,7 @@ describe.for(PLAIN)("values above the limit, with tabs: $hasTabs", (setting) => 
     ];
     const expected = [`start${"x".repeat(60)}`, 65, [1, 2], '<img alt="photo"></img>'];
     await until(() => [content(doc), stored.read((view) => content(view.doc))]).toEqual([expected, expected]);
-    await until(state).toMatchObject(SAVED);
+    await until(state).toMatchObject({ ...SAVED, status: "set aside" });
   });
 
   it("a photo of 20 MB as base64 is none by default", { tags: "deep" }, async () => {
@@ -140,7 +141,7 @@ describe.for(SETTINGS)("without write access, in $name, with tabs: $hasTabs", (s
       await client.sync();
       grant("read");
       await connect(client);
-      await until(state).toMatchObject({ ...SAVED, status: "set aside", setAside: 1 });
+      await until(state).toMatchObject({ ...HELD, setAside: 1 });
       for (const word of [" two", " three"]) body.insert(body.length, word);
       await stored.mutate(({ doc }) => doc.getText("body").insert(0, "> "));
       await until(() => body.toJSON()).toBe("> start one two three");
@@ -164,7 +165,7 @@ describe.for(SETTINGS)("without write access, in $name, with tabs: $hasTabs", (s
       await client.sync();
       grant("read");
       await editing.connect(client);
-      await until(state).toMatchObject({ ...SAVED, setAside });
+      await until(state).toMatchObject({ ...HELD, setAside });
     };
     editing.body.insertEmbed(5, IMAGE);
     await until(state).toMatchObject({ ...SAVED, status: "set aside", setAside: 1 });
@@ -192,7 +193,7 @@ describe.for(SETTINGS)("without write access, in $name, with tabs: $hasTabs", (s
     body.delete(0, 2);
     await stored.mutate(({ doc }) => doc.getText("body").insert(5, "!"));
     await until(() => page.value().body).toBe("art!");
-    await until(state).toMatchObject({ ...SAVED, setAside: 0 });
+    await until(state).toMatchObject({ ...HELD, setAside: 0 });
     page.close();
     await until(async () => {
       using again = await client.open(ID, setting.type);
@@ -217,7 +218,7 @@ describe.for(PLAIN)("with tabs: $hasTabs", (setting) => {
     body.observe(() => body.toJSON().includes("?") && body.delete(body.toJSON().indexOf("?"), 1));
     await stored.mutate(({ doc }) => doc.getText("body").insert(5, " a?b"));
     await until(() => body.toJSON()).toBe("start ab");
-    await until(state).toMatchObject({ ...SAVED, setAside: 0 });
+    await until(state).toMatchObject({ ...HELD, setAside: 0 });
     await eraseClient(client);
     expect(stored.value().body).toBe("start a?b");
   });
@@ -348,7 +349,7 @@ it.for([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])(
       await new Promise(setImmediate);
     }
     await until(() => page.access).toBe("read");
-    await until(state).toMatchObject(SAVED);
+    await until(state).toMatchObject({ isOnline: true, hasUnsent: false });
     expect(page.read(({ doc }) => doc === body.doc)).toBe(true);
     grant("write");
     await until(() => stored.value().body).toBe(`start${"x".repeat(20)}`);
@@ -420,7 +421,7 @@ describe.for(SETTINGS)("an editor that is bound to a replica's document, in $nam
     newer.insert(3, "!");
     await until(() => body.toJSON()).toBe("+st!art typed");
     await client.sync();
-    await until(state).toMatchObject(SAVED);
+    await until(state).toMatchObject(HELD);
     expect([stored.value().body, page.contentHash()]).toEqual(["?st!art", stored.contentHash()]);
   });
 

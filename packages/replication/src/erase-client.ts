@@ -6,7 +6,7 @@ import { ReplicationError } from "./error.ts";
 import { type BaseNode, openRole } from "./node/base-node.ts";
 import { inDoubt, notStable, ownWritesOf } from "./node/files/stable-writes.ts";
 import { isErasable } from "./node/node-storage.ts";
-import { holdsEdits, saveState } from "./node/save-state.ts";
+import { saveState } from "./node/save-state.ts";
 import { startOptions } from "./node/start-node.ts";
 import { type OptionNames, type SignalOptions, checkNames, invalid } from "./basics/option-checks.ts";
 
@@ -84,12 +84,13 @@ async function checkProved(node: BaseNode, proved: ReadonlySet<string>): Promise
 
 function checkSaved(node: BaseNode): void {
   const { hasUnsent, setAside } = saveState(node).getSnapshot();
-  if (!hasUnsent && setAside === 0 && !holdsEdits(openRole(node).driver, () => true)) return;
+  // A reader's held edits do not count: an editor makes some by itself, when it removes what it does not know.
+  if (!hasUnsent && setAside === 0 && openRole(node).driver.heldEdits.size === 0) return;
   const reason = hasUnsent
     ? 'the server has not confirmed every write: wait for the status "saved on the server"'
     : setAside > 0
       ? "some writes were set aside: recover or remove the states in node.listSetAside()"
-      : "an editor holds edits that are not saved: connect or close it";
+      : "a provider holds edits that are not saved: connect or destroy it";
   throw new ReplicationError(
     "NOT_REPLICATED",
     `nothing was erased, because ${reason}, or pass force: true to discard them`,

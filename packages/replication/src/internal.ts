@@ -76,7 +76,7 @@ export async function awaitPeers(
 ): Promise<boolean> {
   const host = Replica.host(replica);
   host.engine();
-  await host.synced(signal && { signal });
+  await host.synced(signal ? { signal } : {});
   return !host.lacksCopy;
 }
 

@@ -115,7 +115,7 @@ function stateOf(
 }
 
 /** Held edits exist only in this page, so they are no part of the facts that tabs share. */
-export function holdsEdits({ core, heldEdits }: Driver, covers: (key: string) => boolean): boolean {
+function holdsEdits({ core, heldEdits }: Driver, covers: (key: string) => boolean): boolean {
   for (const { key } of heldEdits) if (covers(key)) return true;
   for (const { key, engine } of core.active)
     if (engine?.isDocument && covers(key) && rebaserOf(engine.type)?.isHolding?.(engine.state)) return true;
