@@ -35,11 +35,12 @@ function commandNames(command: ReturnType<typeof createProgram>): string[] {
   return [...flags, ...command.commands.flatMap((each) => [`coppice ${each.name()}`, ...commandNames(each)])];
 }
 
-/** The names that are gone, except those that the section `Unreleased` of the changelog has as code. */
+/** The names that are gone, except those that the section `Unreleased` of the changelog has as code, or whose owner it has. */
 function unannounced(former: readonly string[], isKept: (name: string) => boolean): string[] {
   const [, unreleased = ""] = readFileSync(join(ROOT, "CHANGELOG.md"), "utf8").split(/^## /m);
   expect(former).not.toEqual([]);
-  return [...new Set(former)].filter((name) => !isKept(name) && !unreleased.includes(`\`${name}\``));
+  const isAnnounced = (name: string): boolean => !isKept(name) && unreleased.includes(`\`${name}\``);
+  return [...new Set(former)].filter((name) => !isKept(name) && ![name, name.replace(/\.\w+$/, "")].some(isAnnounced));
 }
 
 const hasHistory = git("cat-file", "-e", releases[lastRelease]).status === 0;
