@@ -58,6 +58,8 @@ describe.each(Object.entries(PLACES))("a feed on %s", (name, create) => {
     const eve = await connect("eve");
     const [ann, bob] = [await openTable(await connect("ann"), cards), await openTable(await connect("bob"), cards)];
     await transact(() => [ann.put(card("a", 1)), ann.put(card("b", 1))], ACK);
+    // A partition that another user has just created cannot be written while it loads.
+    await expect.poll(() => bob.size, WAIT).toBe(2);
     await transact(() => bob.put(card("a", 2)), ACK);
     await expect(transact(() => bob.put(card("a", 3, "bad")), ACK)).rejects.toMatchObject({ code: "WRITE_REFUSED" });
     await (await openTable(eve, cards)).synced();
