@@ -29,6 +29,7 @@ test.for([
   [71140, "a refusal from before a leave does not count after a new code"],
   [90952, "the record of an excluded device does not undo its new code"],
   [50765, "a device whose join fails has excluded nobody"],
+  [726553, "a returning device removes its host before the join has ended"],
 ])("seed %i: %s", ([seed]) => {
   expect(simulate("--spaces", "--from", String(seed), "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");
 });
