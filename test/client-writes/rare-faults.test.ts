@@ -3,6 +3,7 @@
 import { saveState } from "coppice";
 import type { SimulatedDisk } from "coppice/testing";
 import { expect, it } from "vitest";
+import { expectKnownLimit } from "../harness/known-limit.ts";
 import { sleep } from "../simulation/fleet/virtual-time.ts";
 import { LOG, SERVER, onSite, rowsOf } from "./site.ts";
 
@@ -83,4 +84,30 @@ it("events that a server has failed to store do not confirm a deletion", () =>
     expect(saveState(node).getSnapshot().status).not.toBe("saved on the server");
     faults.fail = undefined;
     expect(await site.rest()).toBe(true);
+  }));
+
+// The server returns the second write as part of a state, so the client does not retain it, and cannot send the first one alone.
+it("known limit: a write before one that its client has sent and not stored is set aside after a restore", () =>
+  onSite(async (site) => {
+    await site.serve();
+    await site.server.cards.put({ board: "p", id: "a" });
+    const withoutWrites = await site.backup("server");
+    const { cards } = await site.open("ann");
+    await cards.put({ board: "p", id: "stored" });
+    await site.rest();
+    const atCrash = await site.backup("ann");
+    await cards.put({ board: "p", id: "only sent" });
+    await site.rest();
+    await site.close("ann");
+    site.disks.set("ann", atCrash);
+    const ann = await site.open("ann");
+    await site.rest();
+
+    await site.serve(withoutWrites);
+    await ann.node.connect(SERVER);
+    await sleep(60_000);
+    const place = rowsOf(site.server).includes("p.stored")
+      ? "server"
+      : (await ann.node.listSetAside()).length > 0 && "set aside";
+    expectKnownLimit(place, { right: "server", today: "set aside" });
   }));
