@@ -32,6 +32,10 @@ test("every change reaches its feed, and no key expires early", () => {
   for (const what of ["expired", "refresh", "sink outage"]) expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
 });
 
+test("a member need not catch up with a deletion that a newcomer has withdrawn", () => {
+  expect(simulate("--feeds", "--from", "773683", "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");
+});
+
 test("a removal that a second catch-up by state hides still refreshes its key", () => {
   expect(simulate("--feeds", "--from", "902109", "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");
 });

@@ -1,4 +1,5 @@
 // What joining and leaving promise.
+import { decodeGroupKey } from "@coppice/storage";
 import type { Violation } from "../fleet/ledger.ts";
 import type { Holdings } from "../oracles/guarantees.ts";
 import { type Site, addAll, lacking } from "./site.ts";
@@ -7,6 +8,13 @@ import { type Site, addAll, lacking } from "./site.ts";
 interface Meeting {
   readonly held: Holdings;
   readonly powerCuts: number;
+  readonly wasMember: boolean;
+}
+
+/** A node that was no member yet withdraws a deletion of data that it has never seen; see `outside-deletions.ts`. */
+function stillHeld({ node }: Site, { held, wasMember }: Meeting): Holdings {
+  if (wasMember) return held;
+  return new Map([...held].filter(([key, { epoch }]) => (node?.group(decodeGroupKey(key))?.epoch ?? epoch) >= epoch));
 }
 
 export class MembershipOracles {
@@ -23,7 +31,7 @@ export class MembershipOracles {
 
   linked(site: Site, peer: Site): void {
     const meetings = this.#meetings.get(site) ?? new Map<Site, { first: Meeting; last: Meeting }>();
-    const last = { held: new Map(peer.stored), powerCuts: peer.powerCuts };
+    const last = { held: new Map(peer.stored), powerCuts: peer.powerCuts, wasMember: peer.node?.phase === "member" };
     this.#meetings.set(site, meetings.set(peer, { first: meetings.get(peer)?.first ?? last, last }));
   }
 
@@ -31,7 +39,7 @@ export class MembershipOracles {
   copied(site: Site): void {
     if (site.isFounder) return;
     const lacks = [...(this.#meetings.get(site) ?? [])].map(([peer, { first }]) =>
-      peer.powerCuts > first.powerCuts ? undefined : site.lacks(first.held),
+      peer.powerCuts > first.powerCuts ? undefined : site.lacks(stillHeld(peer, first)),
     );
     const lost = site.lacks(this.foundation) ?? (lacks.includes(undefined) ? undefined : lacks[0]);
     if (lost !== undefined) this.violate("first copy", `${site.name} is a member without ${lost}`);
@@ -46,7 +54,7 @@ export class MembershipOracles {
   /** `caughtUp` has found that nothing is missing of the peers that are linked now. */
   caughtUp(site: Site, linked: readonly string[]): void {
     for (const [peer, { last }] of this.#meetings.get(site) ?? []) {
-      const lost = linked.includes(peer.name) && !peer.hadFullDisk ? site.lacks(last.held) : undefined;
+      const lost = linked.includes(peer.name) && !peer.hadFullDisk ? site.lacks(stillHeld(peer, last)) : undefined;
       if (lost !== undefined) this.violate("caught up", `${site.name} lacks of ${peer.name} ${lost}`);
     }
   }

@@ -104,8 +104,10 @@ function application(schedule: Schedule, random: Random, clock: Clock, outcome: 
     const groups = ids.map(numberOf);
     const isDown = clock.now >= 0 && clock.now < schedule.outageMs;
     const isSpared = clock.now < 0 || (schedule.isFlaky && random.chance(0.3));
-    const own = groups.flatMap((group) => (group >= BAD_IDS ? "hangs" : (schedule.failing.get(group) ?? [])));
-    const failures = isDown ? [schedule.outage] : isSpared ? [] : own;
+    // A bad id that was answered once would be a further failing group, which the schedule does not count.
+    const failureOf = (group: number) =>
+      group >= BAD_IDS ? "hangs" : isSpared ? [] : (schedule.failing.get(group) ?? []);
+    const failures = isDown ? [schedule.outage] : groups.flatMap(failureOf);
     const isRevoked = clock.now >= schedule.revokesAt;
     const levels = groups.map((group) => (isRevoked && group === schedule.revoked ? "none" : "read"));
     outcome.openMax = Math.max(outcome.openMax, ++open);
