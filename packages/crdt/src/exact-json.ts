@@ -4,10 +4,10 @@
  */
 
 /**
- * Only texts with one of these can hold a number that is rounded: 16 digits in a row, or an exponent of three digits. It must stand where
+ * Only lists and objects with one of these can hold a number that is rounded: 16 digits in a row, or an exponent of three digits. It must stand where
  * a value can begin, because many a UUID has such an exponent.
  */
-const MAY_BE_ROUNDED = /(?:^|[[,:])\s*-?(?:[\d.]{16}|[\d.]+[eE][+-]?\d{3})/;
+const MAY_BE_ROUNDED = /[[,:]\s*-?(?:[\d.]{16}|[\d.]+[eE][+-]?\d{3})/;
 const NUMBER = /-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
 /** What `toPrecision` takes. */
 const DIGITS_MAX = 100;
@@ -19,7 +19,7 @@ const DIGITS_MAX = 100;
  */
 export function parseExactJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
-  if (MAY_BE_ROUNDED.test(text)) {
+  if (typeof value === "number" || MAY_BE_ROUNDED.test(text)) {
     for (const part of outsideStrings(text)) for (const [literal] of part.matchAll(NUMBER)) checkExact(literal);
   }
   return value;

@@ -27,12 +27,24 @@ export const SUBDOCUMENT_MARK = "~subdocument";
 const textEncoder = new TextEncoder();
 const PLAIN = /^[#-}]*$/;
 const HEX = "0123456789abcdef";
+const KEY = Symbol("key");
+
+/**
+ * Freezes an id that the caller has made, and lets it remember its key. A write over HTTP needs that key eight times.
+ *
+ * @internal For the other packages of this project.
+ */
+export function withKey(id: GroupId): GroupId {
+  return typeof id === "string" ? id : Object.freeze(Object.defineProperty(id, KEY, { value: encodeGroupId(id) }));
+}
 
 /**
  * The key of a group id. Throws `INVALID_GROUP_ID` for an empty string or tuple, an empty string element, a lone
  * surrogate, a number that is no safe integer, and a key above {@link GROUP_KEY_BYTES_MAX} bytes.
  */
 export function encodeGroupId(id: GroupId): string {
+  const known = typeof id === "object" ? (id as { readonly [KEY]?: string } | null)?.[KEY] : undefined;
+  if (known !== undefined) return known;
   // Joined, it is one flat string. V8 hashes and compares a concatenated one in its runtime.
   const key = [encodeUnfinished(id, false), "!"].join("");
   if (key.length > GROUP_KEY_BYTES_MAX) {

@@ -72,6 +72,7 @@ export { BaseGroupStore } from "./store/base-group-store.ts";
 export type { BaseGroupStorage } from "./store/storage-types.ts";
 export { createGroupStore, createMemberStore, withLookups } from "./store/group-store.ts";
 export type { GroupStoreOptions } from "./store/group-store-options.ts";
+export { withKey } from "./group-id.ts";
 export { hashText } from "./hash-text.ts";
 export { inflate } from "./inflate.ts";
 export type { ContentRules } from "./transfer/changed-groups.ts";

@@ -231,10 +231,22 @@ export class Domains implements GroupStorage {
   async commit(commit: GroupCommit, options: { sync?: boolean; signal?: AbortSignal } = {}): Promise<void> {
     checkCommitNames(commit, options);
     this.#checkOpen();
+    const used = this.#used();
+    if (used.length === 1) await (await this.#route(used[0] as DomainConfig)).commit(commit, options);
+    else await this.#commitInParts(commit, options, used);
+    await this.#node?.committed(commit);
+  }
+
+  /** Gives each adapter its part. */
+  async #commitInParts(
+    commit: GroupCommit,
+    options: Parameters<GroupStorage["commit"]>[1],
+    used: readonly DomainConfig[],
+  ): Promise<void> {
     const parts = new Map<DomainConfig, { -readonly [Name in keyof GroupCommit]: GroupCommit[Name] }>();
     const config = (id: GroupId): DomainConfig => this.domainConfig(domainOf(id));
     const partOf = (id: GroupId): { -readonly [Name in keyof GroupCommit]: GroupCommit[Name] } => {
-      const home = this.#used().find(({ adapter }) => adapter === config(id).adapter) ?? config(id);
+      const home = used.find(({ adapter }) => adapter === config(id).adapter) ?? config(id);
       const part = parts.get(home) ?? {};
       parts.set(home, part);
       return part;
@@ -264,7 +276,6 @@ export class Domains implements GroupStorage {
       [...parts].map(async ([home, part]) => (await this.#route(home)).commit(part, options)),
     );
     for (const result of results) if (result.status === "rejected") throw result.reason;
-    await this.#node?.committed(commit);
   }
 
   async load(id: GroupId, options: { signal?: AbortSignal } = {}): Promise<StoredGroup | undefined> {

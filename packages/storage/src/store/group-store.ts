@@ -259,6 +259,7 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
   }
 
   protected override async closing(): Promise<void> {
+    this.#lookups?.receipts.closing();
     await this.#lost.stop();
     await this.#expiring;
     this.#expiredAt = Number.NEGATIVE_INFINITY;

@@ -68,8 +68,9 @@ export class NodePlacement {
 
   /** The record names a domain before its first write is acknowledged, so a backup after a crash finds that write. */
   async committed({ created = [], snapshots = [], deletions = [] }: GroupCommit): Promise<void> {
+    if (created.length + snapshots.length + deletions.length === 0) return;
     const domains = new Set([...created, ...snapshots, ...deletions].map(({ id }) => domainOf(id)));
-    if (domains.size > 0) await this.#placement.tryToRecord(domains);
+    await this.#placement.tryToRecord(domains);
   }
 
   async #report(domain: string, { kind, place }: Misplacement): Promise<void> {

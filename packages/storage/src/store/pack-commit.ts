@@ -115,6 +115,8 @@ export function groupsOf(commits: readonly PackedCommit[]): (readonly PackedGrou
   return lists;
 }
 
+/** Every write waits for its record, and the next snapshot replaces that. */
+const RECORD_COMPRESSED_BYTES_MIN = 256 * 1024;
 const NONE: readonly never[] = [];
 
 /** Most commits are small, and most lists of theirs empty: making one for each would cost more than packing the rest. */
@@ -205,7 +207,7 @@ async function packLarge(group: GroupSnapshot, codec: Codec): Promise<PackedSnap
 function packEntry(record: JournalRecord, codec: Codec): MaybeLater<PackedEntry> {
   const { bytes } = record;
   checkBytes(bytes);
-  const body = packBody(bytes, codec);
+  const body = packBody(bytes, bytes.length < RECORD_COMPRESSED_BYTES_MIN ? CODEC_NONE : codec);
   return body instanceof Promise ? body.then((smaller) => entryOf(record, smaller)) : entryOf(record, body);
 }
 

@@ -14,6 +14,7 @@ import { encodeUint } from "../group-id.ts";
 import { checkSeal, recordWriter, seal, SEAL_BYTES } from "../checksum.ts";
 import { CoalescedReader } from "./coalesced-reader.ts";
 import { RECEIPT_SPACE } from "./formats/store-keys.ts";
+import { ReceiptFilters } from "./receipt-filters.ts";
 import type { Receipt } from "./storage-types.ts";
 import type { StoreEngine } from "./store-engine.ts";
 import { nextTurn } from "../waiting.ts";
@@ -21,9 +22,8 @@ import { nextTurn } from "../waiting.ts";
 const VERSION = 1;
 const DAY_MS = 86_400_000;
 
-/** The entry of a receipt that is committed at `now`. */
-function encodeReceipt({ name, body }: Receipt, now: number): Entry {
-  const key = dayPrefix(now) + name;
+/** The entry of a receipt with this key. */
+function encodeReceipt({ body }: Receipt, key: string): Entry {
   const writer = recordWriter(1 + body.length + SEAL_BYTES);
   const start = writer.length;
   writer.byte(VERSION);
@@ -36,6 +36,9 @@ export class ReceiptStore {
   readonly #engine: StoreEngine;
   readonly #write: (ops: readonly Op[]) => Promise<void>;
   readonly #reader: CoalescedReader<string, Uint8Array | undefined>;
+  #filters: ReceiptFilters;
+  /** Where the receipts that count on that day are. */
+  #days: { readonly day: number; readonly prefixes: readonly string[] } | undefined;
   /** Keys below this one were removed, or are being removed. */
   #sweptBelow = "";
 
@@ -43,18 +46,29 @@ export class ReceiptStore {
   constructor(engine: StoreEngine, write: (ops: readonly Op[]) => Promise<void>) {
     this.#engine = engine;
     this.#write = write;
+    this.#filters = new ReceiptFilters(engine.backend);
     // The requests of a busy server come in ticks of their own. This way those of a turn share one read.
     this.#reader = new CoalescedReader((keys) => engine.backend.getMany(keys, "absent"), nextTurn);
   }
 
   entries(receipts: readonly Receipt[], now: number): Entry[] {
-    return receipts.map((receipt) => encodeReceipt(receipt, now));
+    const day = dayPrefix(now);
+    for (const { name } of receipts) this.#filters.add(day, name);
+    return receipts.map((receipt) => encodeReceipt(receipt, day + receipt.name));
+  }
+
+  /** Another process may write to the backend before this store opens again. */
+  closing(): void {
+    this.#filters = new ReceiptFilters(this.#engine.backend);
   }
 
   /** See `GroupStorage.readReceipt`. */
   async read(name: string, now: number): Promise<Uint8Array | undefined> {
+    const day = Math.floor(now / DAY_MS);
     // Tomorrow, too: the clock may have been set back.
-    const keys = [now - DAY_MS, now, now + DAY_MS].map((time) => dayPrefix(time) + name);
+    if (this.#days?.day !== day) this.#days = { day, prefixes: [now - DAY_MS, now, now + DAY_MS].map(dayPrefix) };
+    const keys = this.#filters.keysToRead(this.#days.prefixes, name);
+    if (keys.length === 0) return undefined;
     const values = await this.#reader.getMany(keys);
     for (const [index, key] of keys.entries()) {
       const value = values[index];
@@ -71,6 +85,7 @@ export class ReceiptStore {
     const below = dayPrefix(now - DAY_MS);
     if (below === this.#sweptBelow) return;
     this.#sweptBelow = below;
+    this.#filters.dropBelow(below);
     // The next call tries again.
     this.#remove(below).catch(() => (this.#sweptBelow = ""));
   }

@@ -9,7 +9,7 @@
  */
 import { closeSync, fsyncSync, openSync, statSync, writeSync } from "node:fs";
 import { open, readdir } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, sep } from "node:path";
 import { syncDirectory, unlessMissing } from "../private-file.ts";
 import { readWhole } from "../read-errors.ts";
 import type { LogFiles } from "./log-sync.ts";
@@ -37,7 +37,7 @@ export class LogDirectory implements LogFiles {
   }
 
   size(name: string): number | undefined {
-    return statSync(join(this.#path, name), { throwIfNoEntry: false })?.size;
+    return statSync(this.#path + sep + name, { throwIfNoEntry: false })?.size;
   }
 
   async sync(name: string): Promise<void> {

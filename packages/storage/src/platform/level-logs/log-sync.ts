@@ -24,6 +24,8 @@ export interface LogFiles {
 export class LogSync {
   readonly #files: LogFiles;
   #current: string | undefined;
+  /** The size of that log after the last write, if that was synced. */
+  #syncedBytes: number | undefined;
 
   constructor(files: LogFiles) {
     this.#files = files;
@@ -31,17 +33,26 @@ export class LogSync {
 
   /** LevelDB was opened, and writes to another log. */
   opened(): void {
-    this.#current = undefined;
+    this.#current = this.#syncedBytes = undefined;
+  }
+
+  /** Call it before each write that is not synced. */
+  writing(): void {
+    this.#syncedBytes = undefined;
   }
 
   /** Runs `write`, a synced write of LevelDB with nothing beside it, and syncs the logs that it does not cover. */
   async cover(write: () => Promise<void>): Promise<void> {
-    const before = this.#size();
+    const before = this.#syncedBytes ?? this.#size();
+    this.#syncedBytes = undefined;
     await write();
-    const after = this.#size();
+    let bytes = this.#size();
     // Every write makes its log longer. One that did not grow was left for another.
-    if (before === undefined || after === undefined || after <= before) await this.#syncEarlier();
-    const bytes = this.#size();
+    if (before === undefined || bytes === undefined || bytes <= before) {
+      await this.#syncEarlier();
+      bytes = this.#size();
+    }
+    this.#syncedBytes = bytes;
     if (this.#current !== undefined && bytes !== undefined) this.#files.note(this.#current, bytes);
   }
 
