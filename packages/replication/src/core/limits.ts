@@ -23,7 +23,7 @@ export interface Limits {
    * use an eighth of it, and each group a thirty-second while the connection is blocked. Default 8 MiB.
    */
   readonly queueBytesMax: number;
-  /** The bytes accepted from peers during a commit before their connections are paused. Default 32 MiB. */
+  /** The bytes accepted during a commit: from peers before their connections are paused, and of own writes before they are refused. Default 32 MiB. */
   readonly uncommittedBytesMax: number;
   /**
    * The size of loaded groups without handles (stored size, recent events and 2 KiB each; for Automerge also its

@@ -46,6 +46,11 @@ export class OwnEvents {
     return this.#builder.count;
   }
 
+  /** Of their deltas. */
+  get bytes(): number {
+    return this.#builder.deltas.length;
+  }
+
   get openEvent(): Stamp | undefined {
     return this.isOpen ? this.#transaction : undefined;
   }

@@ -1,5 +1,6 @@
 // The one list of what is wrong with a node. Readiness, metrics, commands and the dashboard only present it.
 import type { GroupStorage } from "@coppice/storage";
+import { STALLED } from "../../core/lifecycle/commit-stall.ts";
 import type { MemberProtocol } from "../../core/member-protocol.ts";
 import type { Driver } from "../../node/driver.ts";
 import type { PeerId } from "../../transport.ts";
@@ -90,12 +91,14 @@ export class NodeHealth {
   *ofNode(watches: Iterable<LagWatch> = this.lagWatches): Generator<Condition> {
     const { clock, membership } = this.#services.members;
     const copying = describeFirstCopy(membership) ?? [...watches].map((watch) => watch.look()).find(Boolean);
+    const { stall } = this.#driver.core.pipeline;
     const failure = this.#driver.core.pipeline.failure ?? this.#probeFailure;
     if (failure !== undefined) yield blocking("cannot-store", `writes do not reach the storage: ${causeOf(failure)}`);
     else if (this.#services.storage.spaces?.().some(({ isFull }) => isFull) === true)
       yield blocking("cannot-store", "writes do not reach the storage: the disk is full: only its reserve is left");
     else if (this.#services.fleet?.stats().isStalled === true)
       yield blocking("cannot-store", "reads or commits in the database make no progress");
+    else if (stall.refusesWrites || (stall.isLate && copying === undefined)) yield blocking("cannot-store", STALLED);
     // A node that catches up has commits of thousands of groups, which is no fault of its disk.
     else if (this.#isProbeLate && copying === undefined)
       yield blocking("cannot-store", `the storage took more than ${PROBE_MS_MAX} ms`);

@@ -45,6 +45,8 @@ export interface AckHandle {
   answered(): readonly PeerId[];
   undurable(): readonly PeerId[];
   cancel(): void;
+  /** Waits for the next event of the same run too. Returns false if the wait has ended, or must stay with its own event. */
+  extend?(event: Dot): boolean;
 }
 
 /** Decides about waits whose event may have left its group. */
@@ -95,6 +97,13 @@ export class Acknowledgements {
       answered: () => [...waiting.answered],
       undurable: () => [...waiting.undurable],
       cancel: () => this.#remove(group.key, waiting),
+      extend: ({ actor, seq }) => {
+        const follows = actor === waiting.actor && seq === waiting.seq + 1 && group.epoch === waiting.epoch;
+        // A role with rules for single waits, such as a client, may lose one event of a run and keep the next.
+        if (!follows || waiting.isPast === true || this.rules.began !== undefined || !others.has(waiting)) return false;
+        waiting.seq = seq;
+        return true;
+      },
     };
   }
 
