@@ -1,46 +1,65 @@
-// Lets waits that begin together share a timeout. A signal and a timer for each call of a batch would take a fifth of its time.
+// Lets waits that begin at about the same time share a timeout. A signal and a timer for each would take a fifth of a call's time.
 import { onAbort } from "@coppice/storage/basics";
 
-type Late = (timeoutMs: number) => Error;
+/** A wait may last longer than its timeout by this part of it, and by `SLACK_MS_MAX` at most. */
+const SLACK = 0.01;
+const SLACK_MS_MAX = 100;
+/** Reads and writes have different timeouts, and callers may choose further ones. */
+const KINDS_MAX = 8;
 
 interface Timeout {
-  readonly timeoutMs: number;
-  readonly late: Late;
-  readonly outer: AbortSignal | undefined;
   readonly signal: AbortSignal;
+  /** Later waits need a new one. By `performance.now`. */
+  readonly joinsUntil: number;
+  readonly timer: ReturnType<typeof setTimeout>;
   readonly stop: () => void;
   waits: number;
 }
 
-/** Only until the microtasks that are queued now have run. */
-let joinable: Timeout | undefined;
+export class SharedTimeouts {
+  readonly #late: (timeoutMs: number) => Error;
+  readonly #outer: AbortSignal | undefined;
+  /** The latest timeout of each length. While nobody waits, it does not keep the process alive. */
+  readonly #joinable = new Map<number, Timeout>();
 
-/** As `withTimeout`, but the signal may still be aborted after `run` has ended. */
-export async function withSharedTimeout<Result>(
-  timeoutMs: number,
-  late: Late,
-  outer: AbortSignal | undefined,
-  run: (signal: AbortSignal) => PromiseLike<Result>,
-): Promise<Result> {
-  if (joinable?.timeoutMs !== timeoutMs || joinable.late !== late || joinable.outer !== outer || joinable.waits === 0)
-    joinable = begin(timeoutMs, late, outer);
-  const timeout = joinable;
-  timeout.waits++;
-  try {
-    return await run(timeout.signal);
-  } finally {
-    if (--timeout.waits === 0) timeout.stop();
+  /** @param outer ends all waits with its reason */
+  constructor(late: (timeoutMs: number) => Error, outer?: AbortSignal) {
+    this.#late = late;
+    this.#outer = outer;
   }
-}
 
-function begin(timeoutMs: number, late: Late, outer: AbortSignal | undefined): Timeout {
-  const controller = new AbortController();
-  const timer = timeoutMs === Infinity ? undefined : setTimeout(() => controller.abort(late(timeoutMs)), timeoutMs);
-  const stopListening = onAbort(outer, () => controller.abort(outer?.reason));
-  const stop = (): void => {
-    clearTimeout(timer);
-    stopListening();
-  };
-  void Promise.resolve().then(() => (joinable = undefined));
-  return { timeoutMs, late, outer, signal: controller.signal, stop, waits: 0 };
+  /** As `withTimeout`, but the signal may still be aborted after `run` has ended. */
+  async run<Result>(timeoutMs: number, run: (signal: AbortSignal) => PromiseLike<Result>): Promise<Result> {
+    const timeout = this.#timeoutOf(timeoutMs);
+    if (timeout.waits++ === 0) timeout.timer.ref?.();
+    try {
+      return await run(timeout.signal);
+    } finally {
+      if (--timeout.waits === 0 && this.#joinable.get(timeoutMs) === timeout) timeout.timer.unref?.();
+      else if (timeout.waits === 0) timeout.stop();
+    }
+  }
+
+  #timeoutOf(timeoutMs: number): Timeout {
+    const [now, latest] = [performance.now(), this.#joinable.get(timeoutMs)];
+    if (latest !== undefined && now <= latest.joinsUntil && !latest.signal.aborted) return latest;
+    for (const [ms, former] of this.#joinable) {
+      if (ms !== timeoutMs && this.#joinable.size < KINDS_MAX) continue;
+      this.#joinable.delete(ms);
+      if (former.waits === 0) former.stop();
+    }
+    const slackMs = Math.min(SLACK * timeoutMs, SLACK_MS_MAX);
+    const controller = new AbortController();
+    const timer = setTimeout(() => controller.abort(this.#late(timeoutMs)), Math.min(timeoutMs + slackMs, 2 ** 31 - 1));
+    const stopListening = onAbort(this.#outer, () => controller.abort(this.#outer?.reason));
+    const stop = (): void => {
+      clearTimeout(timer);
+      stopListening();
+    };
+    // This also keeps the signal's one listener between the waits, which would otherwise add and remove it.
+    onAbort(controller.signal, stop);
+    const timeout = { signal: controller.signal, joinsUntil: now + slackMs, timer, stop, waits: 0 };
+    this.#joinable.set(timeoutMs, timeout);
+    return timeout;
+  }
 }

@@ -3,7 +3,7 @@
  * secret (32 random bytes). Only its SHA-256 is kept: with so much randomness there is nothing to guess, so nothing is
  * won by a slow hash.
  */
-import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
+import { hash, randomBytes, timingSafeEqual } from "node:crypto";
 
 const ID_BYTES = 6;
 const SECRET_BYTES = 32;
@@ -20,7 +20,7 @@ export function createTokenText(): { readonly id: string; readonly text: string 
 }
 
 export function hashOf(secret: string | Uint8Array): Buffer {
-  return createHash("sha256").update(secret).digest();
+  return hash("sha256", secret, "buffer");
 }
 
 /** In a time that does not depend on where they differ. */

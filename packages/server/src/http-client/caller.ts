@@ -1,12 +1,12 @@
 // Repeats a call until a node has answered it, and decides where each attempt goes.
-import { backoffMs, onAbort, whenAborted, withTimeout } from "@coppice/storage/basics";
-import { withSharedTimeout } from "../shared-timeout.ts";
+import { backoffMs, onAbort, pause, whenAborted, withTimeout } from "@coppice/storage/basics";
+import { SharedTimeouts } from "../shared-timeout.ts";
 import type { Answer, Call, Outcome } from "./call.ts";
 import { HttpClientError } from "./error.ts";
 import { type Failure, connectionFailure, isOk, responseFailure } from "./failure.ts";
 import type { NodeChoice } from "./node-choice.ts";
 import { type Held, Placement } from "./placement.ts";
-import type { Sender } from "./sender.ts";
+import type { Reply, Sender } from "./sender.ts";
 
 export interface CallerEnvironment {
   readonly nodes: NodeChoice;
@@ -17,11 +17,23 @@ export interface CallerEnvironment {
 
 const PAUSE_MS_FIRST = 10;
 const PAUSE_MS_MAX = 500;
+/** Each result of a node has one of them. */
+const RESULT_FIELDS = ["results", "value", "groups", "digest"];
+
+/** For each node that has sent `Retry-After` to a call: when that ends, by `performance.now`. */
+type Pauses = Record<string, number>;
+
+const msLeft = (pauses: Pauses, url: string): number => Math.ceil((pauses[url] ?? 0) - performance.now());
+
+function notePause(pauses: Pauses, url: string, { pauseMs = 0 }: Failure): void {
+  pauses[url] = pauseMs > 0 ? performance.now() + pauseMs : 0;
+}
 
 export class Caller {
   readonly placement: Placement;
   readonly #environment: CallerEnvironment;
   readonly #nodes: NodeChoice;
+  readonly #timeouts = new SharedTimeouts(late);
 
   constructor(environment: CallerEnvironment) {
     this.#environment = environment;
@@ -32,7 +44,10 @@ export class Caller {
   /** Rejects with `HttpClientError`. */
   async call(call: Call, given: AbortSignal | undefined): Promise<Answer> {
     const { timeoutMs } = this.#environment;
-    const result = await withSharedTimeout(timeoutMs, late, given, (signal) => this.#repeat(call, signal));
+    const repeat = (signal: AbortSignal) => this.#repeat(call, signal);
+    const result = await (given
+      ? withTimeout(timeoutMs, late, [given], repeat)
+      : this.#timeouts.run(timeoutMs, repeat));
     if (result !== undefined && "body" in result) return result;
     if (given?.aborted === true)
       throw new HttpClientError("ABORTED", "the call was aborted", call.state, { cause: given.reason });
@@ -47,11 +62,17 @@ export class Caller {
     let failure: Failure | undefined;
     // A proxy that answers the probes itself could send a call round in circles.
     let movesLeft = 2 * this.#nodes.urls.length;
+    const pauses: Pauses = {};
     for (let retries = 0; !signal.aborted; retries++) {
       if (call.write !== undefined && call.state.url === undefined) this.#nodes.doubtIfIdle();
       const chosen = call.state.url ?? (await this.#nodes.choose(signal));
-      const hasMoved = chosen !== undefined && chosen !== call.state.url && this.placement.own.hasUsedOther(chosen);
+      const isFree = chosen !== undefined && chosen !== call.state.url && msLeft(pauses, chosen) <= 0;
+      const hasMoved = isFree && this.placement.own.hasUsedOther(chosen);
       const place = hasMoved ? await this.placement.place(chosen, call, signal) : chosen;
+      if (typeof place === "string" && msLeft(pauses, place) > 0) {
+        await this.#waitAt(place, pauses, place === chosen && call.state.url === undefined, signal);
+        continue;
+      }
       if (typeof place === "string") {
         // An attempt that only this node can serve must not be turned away.
         call.mayGoElsewhere =
@@ -63,13 +84,25 @@ export class Caller {
         if (next === "end") return "body" in outcome || !signal.aborted ? outcome : (failure ?? outcome);
         // The end of the call hides why the earlier attempts have failed.
         if (!("body" in outcome) && (!signal.aborted || failure === undefined)) failure = outcome;
+        if (!("body" in outcome)) notePause(pauses, place, outcome);
         if (outcome.isAvoided === true) movesLeft--;
         if (next === "at once") continue;
-      } else if (!signal.aborted || failure === undefined) failure = place ?? failure;
-      const pauseMs = Math.max(failure?.pauseMs ?? 0, backoffMs(retries, PAUSE_MS_FIRST, PAUSE_MS_MAX));
-      await withTimeout(pauseMs, late, [signal], whenAborted);
+      } else {
+        if (chosen !== undefined && typeof place === "object") notePause(pauses, chosen, place);
+        if (!signal.aborted || failure === undefined) failure = place ?? failure;
+      }
+      await pause(backoffMs(retries, PAUSE_MS_FIRST, PAUSE_MS_MAX), signal);
     }
     return failure;
+  }
+
+  /** Waits out the pause that a node has asked for. A call that may move looks for another node when one may take it. */
+  async #waitAt(url: string, pauses: Pauses, mayMove: boolean, signal: AbortSignal): Promise<void> {
+    const others = mayMove ? this.#nodes.urls.filter((other) => other !== url) : [];
+    const untilOtherMs = Math.max(PAUSE_MS_MAX, Math.min(...others.map((other) => msLeft(pauses, other))));
+    const ownMs = msLeft(pauses, url);
+    await pause(Math.min(ownMs, untilOtherMs, this.#environment.timeoutMs), signal);
+    if (untilOtherMs < ownMs) this.#nodes.leave(url);
   }
 
   /** Draws the conclusions from an attempt, and says when the next one is due. */
@@ -136,10 +169,13 @@ export class Caller {
     const stop = onAbort(signal, () => cancel(signal.reason));
     try {
       const response = await reply;
-      const { status, headers, json, isOfBatch, isAvoided } = response;
-      if (isOk(status) && (json !== undefined || (status === 204 && call.method === "DELETE")) && isOfBatch !== true)
-        return { body: json, headers, isAvoided };
-      return { ...responseFailure(url, response, json), isOfBatch, isAvoided };
+      const { headers, json, isOfBatch, isAvoided } = response;
+      if (isSuccess(response, call)) return { body: json, headers, isAvoided };
+      const failure = responseFailure(url, response, json);
+      const { isTransient, foreignStatus } = failure;
+      const standsIn =
+        !isTransient && foreignStatus !== undefined && (await this.#nodes.isReplaced(url, foreignStatus, signal));
+      return { ...failure, isTransient: isTransient || standsIn, isOfBatch, isAvoided };
     } catch (error) {
       return connectionFailure(url, error);
     } finally {
@@ -147,6 +183,13 @@ export class Caller {
       stop();
     }
   }
+}
+
+/** A proxy's page may have the status 200, and may be JSON too. */
+function isSuccess({ status, headers, json, isOfBatch }: Reply, { method }: Call): boolean {
+  if (!isOk(status) || isOfBatch === true) return false;
+  if (method === "DELETE") return status === 204 && headers.get("session-token") !== null;
+  return json !== undefined && RESULT_FIELDS.some((field) => field in json);
 }
 
 const late = (): Error => new Error("the call timed out");

@@ -115,12 +115,11 @@ export class ChangeStream {
     lost(await this.#read(link).catch((error: unknown) => ({ detail: `${url} ${describeSilence(error)}` })));
   }
 
-  /** Tells the subscribers whether the node is in doubt, and then looks for a better one. */
+  /** Tells the subscribers whether the node is in doubt, and looks for a better one. */
   async #review({ url, signal, heardAtMs, avoidance }: Link): Promise<void> {
     const isDoubted = avoidance !== undefined || performance.now() - heardAtMs > SILENCE_MS;
     for (const subscriber of Array.from(this.#subscribers)) subscriber.doubt(isDoubted);
-    if (!isDoubted) return;
-    this.#nodes.doubt(url);
+    if (isDoubted) this.#nodes.doubt(url);
     await this.#nodes.choose(signal);
   }
 

@@ -7,9 +7,12 @@ export interface Failure {
   readonly code: string;
   readonly detail: string;
   readonly applied: boolean | undefined;
-  /** Whether another attempt may end otherwise, and how long to wait for it at least. */
+  /** Whether another attempt may end otherwise. */
   readonly isTransient: boolean;
+  /** The pause holds only for the node that has asked for it. */
   readonly pauseMs?: number;
+  /** The status of a response that is not a node's. */
+  readonly foreignStatus?: number;
 }
 
 type Head = Pick<FetchResponse, "status" | "headers">;
@@ -34,7 +37,7 @@ export const isOk = (status: number): boolean => status >= 200 && status < 300;
 /** For a response that is no success. */
 export function responseFailure(url: string, head: Head, problem: Partial<Problem> = {}): Failure {
   const { code, detail, applied, retryAfterSeconds = 0 } = problem;
-  if (code === undefined || detail === undefined) return proxyFailure(url, head);
+  if (typeof code !== "string" || detail === undefined) return proxyFailure(url, head);
   return {
     code,
     detail,
@@ -52,6 +55,7 @@ function proxyFailure(url: string, { status, headers }: Head): Failure {
     applied: NOT_FORWARDED.has(status) ? false : undefined,
     isTransient: isTruncated || status >= 500 || status === 408 || status === 429,
     pauseMs: (Number(headers.get("retry-after")) || 0) * 1000,
+    foreignStatus: status,
   };
 }
 

@@ -23,6 +23,8 @@ export interface FetchResponse {
   readonly text: () => Promise<string>;
 }
 
+export const REDIRECTS: ReadonlySet<number> = /* @__PURE__ */ new Set([301, 302, 303, 307, 308]);
+
 export type Fetch = (url: string, options: FetchOptions) => Promise<FetchResponse>;
 
 /** The global `fetch`. Programs replace it, also later, and their function may expect the headers as `Headers`. */
@@ -37,13 +39,14 @@ export async function* chunksOf({ body }: FetchResponse, heard?: () => void): As
 }
 
 /** Calls `heard` for each chunk, unless the response has no stream, as that of a polyfill. */
-export async function textOf(response: FetchResponse, heard: () => void): Promise<string> {
+export async function textOf(response: FetchResponse, heard?: () => void): Promise<string> {
   if (!response.body) return await response.text();
-  const decoder = new TextDecoder();
-  let text = "";
-  for await (const chunk of chunksOf(response, heard)) text += decoder.decode(chunk, { stream: true });
-  return text + decoder.decode();
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of chunksOf(response, heard)) chunks.push(chunk);
+  return chunks.length === 1 ? decoder.decode(chunks[0]) : await new Blob(chunks as Uint8Array<ArrayBuffer>[]).text();
 }
+
+const decoder = /* @__PURE__ */ new TextDecoder();
 
 /** Safari cannot iterate over a stream. */
 async function* read(body: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {

@@ -67,7 +67,8 @@ test.each([
 ])("a proxy's %i of type %s is retried only if it can be temporary", async (status, type, outcome, attempts) => {
   let writes = 0;
   const spy = vi.spyOn(globalThis, "fetch").mockImplementation(async (_url, init) => {
-    if (init?.method !== "POST" || ++writes > 1) return Response.json({ value: 1 });
+    if (init?.method !== "POST") return Response.json({ status: "ok" });
+    if (++writes > 1) return Response.json({ value: 1 });
     return new Response("<html>", { status, headers: { "content-type": type } });
   });
   onTestFinished(() => spy.mockRestore());

@@ -2,9 +2,10 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
+import { defaultFetch } from "./default-fetch.ts";
 import { nodeFetch } from "./node-fetch.ts";
 
-test.for([nodeFetch, fetch])("it behaves as the global fetch does (%#)", async (send) => {
+test.for([nodeFetch, defaultFetch, fetch])("it behaves as the global fetch does (%#)", async (send) => {
   const server = createServer((request, response) => {
     if (request.url === "/echo")
       request.pipe(response.writeHead(418, { "X-Length": request.headers["content-length"] }));

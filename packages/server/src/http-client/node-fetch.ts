@@ -1,20 +1,19 @@
-// The part of `fetch` that the client and the commands need, on `node:http`. Node's own costs several times as much to load and to call.
+// The part of `fetch` that the commands need, on `node:http`. Node's own takes several times as long to load.
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { checkAborted, onAbort } from "@coppice/storage/basics";
-import type { FetchOptions, FetchResponse } from "./fetch.ts";
+import { type FetchOptions, type FetchResponse, REDIRECTS } from "./fetch.ts";
 
 /** A response of {@link nodeFetch}. */
 export interface NodeFetchResponse extends FetchResponse {
   readonly body: AsyncIterable<Uint8Array>;
 }
 
-const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 /** Both as in Node's `fetch`. */
 const CONNECT_MS_MAX = 10_000;
 const SILENCE_MS_MAX = 300_000;
 
 /**
- * A faster value for the option `fetch` in Node.js. It uses the global agents of `node:http` and `node:https`, follows no redirect and
+ * A value for the option `fetch` in Node.js. It uses the global agents of `node:http` and `node:https`, follows no redirect and
  * asks for no compression. Like `fetch`, it rejects with the reason of its signal, or with a `TypeError` that has a cause.
  */
 export function nodeFetch(url: string, { method, headers, body, signal }: FetchOptions): Promise<NodeFetchResponse> {

@@ -1,5 +1,6 @@
 // Bounds the memory of a batch's results. Otherwise a short request could ask for a thousand copies of a large value at once.
 import { oncePerTurn } from "../server/once-per-turn.ts";
+import { BUFFERED_BYTES, type Holding } from "../server/request-memory.ts";
 
 /** Above this, no further result is built. */
 const HELD_BYTES_MAX = 8 << 20;
@@ -23,11 +24,21 @@ export class ResultRoom {
   /** Not at once, because a write reports its size after each of its operations. */
   readonly #wakeSoon = oncePerTurn(() => this.#wake());
 
+  readonly #caller: Pick<Holding, "isFull">;
+
+  constructor(caller: Pick<Holding, "isFull">) {
+    this.#caller = caller;
+  }
+
+  /** While the caller's responses fill its share of the heap, the batch goes on only as fast as its connection. */
+  get #bytesMax(): number {
+    return this.#caller.isFull ? BUFFERED_BYTES : HELD_BYTES_MAX;
+  }
+
   /** Whether a request may build its result. */
   admits({ stage, bytes }: Share): boolean {
-    return (
-      this.#held(stage) - bytes <= HELD_BYTES_MAX && (stage === "unsent" || this.#held("unsent") <= HELD_BYTES_MAX)
-    );
+    const bytesMax = this.#bytesMax;
+    return this.#held(stage) - bytes <= bytesMax && (stage === "unsent" || this.#held("unsent") <= bytesMax);
   }
 
   /** Sets what a request holds. */
@@ -58,7 +69,7 @@ export class ResultRoom {
 
   #wake(): void {
     for (const [share, wake] of this.#waiting) {
-      if (this.#held("unsent") + EXPECTED_BYTES * this.#woken.size > HELD_BYTES_MAX) return;
+      if (this.#held("unsent") + EXPECTED_BYTES * this.#woken.size > this.#bytesMax) return;
       if (!this.admits(share)) continue;
       this.#waiting.delete(share);
       this.#woken.add(share);

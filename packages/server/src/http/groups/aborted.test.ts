@@ -1,11 +1,11 @@
 // A signal that is already aborted sends no event.
 import { createNode } from "@coppice/replication";
 import { expect, test, vi } from "vitest";
-import { type RouteContext, withDeadline } from "./context.ts";
+import { type RouteContext, requestTimeouts, withDeadline } from "./context.ts";
 import { Views } from "./views.ts";
 
 test("a wait that begins after the server has closed is aborted immediately", async () => {
-  const context = { closed: AbortSignal.abort("closed"), waitMsMax: 60_000 } as RouteContext;
+  const context = { timeouts: requestTimeouts(AbortSignal.abort("closed")), waitMsMax: 60_000 } as RouteContext;
   expect(await withDeadline(context, 60_000, async ({ reason }) => reason as unknown)).toBe("closed");
 });
 

@@ -4,9 +4,10 @@ import { type GroupStatus, type Node, type Replica, ReplicationError, allows } f
 import { NodeInternals, type UserWrites } from "@coppice/replication/internal";
 import type { Grant } from "../../auth/grant.ts";
 import type { Members } from "../../members/members.ts";
-import { withSharedTimeout } from "../../shared-timeout.ts";
+import { SharedTimeouts } from "../../shared-timeout.ts";
 import type { DomainRegistry } from "./domains.ts";
-import type { ConditionHeaders } from "./etag.ts";
+import { type ConditionHeaders, isConditional } from "./etag.ts";
+import type { RequestMemory } from "../server/request-memory.ts";
 import type { UserBudgets } from "../server/user-budgets.ts";
 import type { FleetServer } from "../server/fleet-server.ts";
 import type { HttpLimits } from "../server/limits.ts";
@@ -25,6 +26,7 @@ export interface RouteContext {
   readonly userWrites: UserWrites;
   /** Undefined for a node without users. */
   readonly budgets?: UserBudgets | undefined;
+  readonly memory: RequestMemory;
   /** Undefined outside a fleet. */
   readonly fleet?: FleetServer | undefined;
   /** See `GatewayOptions`. */
@@ -35,6 +37,8 @@ export interface RouteContext {
   readonly closing: AbortSignal;
   /** Fires a while later: requests under way have had their time. */
   readonly closed: AbortSignal;
+  /** See {@link withDeadline}. */
+  readonly timeouts: SharedTimeouts;
   readonly limits: HttpLimits;
   /** Those who watch or edit. */
   readonly watchers: ConcurrencyLimit;
@@ -79,9 +83,8 @@ export function conditionally<R>(
   change: () => Promise<R>,
   checked?: "write" | "deletion",
 ): Promise<R> {
-  const isConditional = headers["if-match"] !== undefined || headers["if-none-match"] !== undefined;
   if (fleet === undefined) return change();
-  if (isConditional || checked === "deletion") return fleet.exclusively(id, change);
+  if (isConditional(headers) || checked === "deletion") return fleet.exclusively(id, change);
   return checked === "write" ? fleet.inTurn(id, change) : change();
 }
 
@@ -91,10 +94,13 @@ export function withDeadline<R>(
   waitMs: number,
   wait: (signal: AbortSignal) => PromiseLike<R>,
 ): Promise<R> {
-  return withSharedTimeout(Math.min(waitMs, context.waitMsMax), late, context.closed, wait);
+  return context.timeouts.run(Math.min(waitMs, context.waitMsMax), wait);
 }
 
-const late = (limitMs: number): Error => new ReplicationError("TIMEOUT", `it took more than ${limitMs} ms`);
+/** For {@link RouteContext.timeouts}. */
+export function requestTimeouts(closed: AbortSignal): SharedTimeouts {
+  return new SharedTimeouts((limitMs) => new ReplicationError("TIMEOUT", `it took more than ${limitMs} ms`), closed);
+}
 
 /** The error for a group that is not stored here. */
 export function unknownGroup(id: GroupId): ReplicationError {

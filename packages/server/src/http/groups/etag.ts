@@ -46,3 +46,7 @@ export function checkConditions(headers: ConditionHeaders, digest: string | unde
     throw new ServerError("PRECONDITION_FAILED", `the group matches If-None-Match: ${ifNoneMatch}`);
   }
 }
+
+export function isConditional(headers: ConditionHeaders): boolean {
+  return (headers["if-match"] ?? headers["if-none-match"]) !== undefined;
+}

@@ -82,7 +82,6 @@ export function documentRoutes(app: FastifyInstance, context: RouteContext): voi
         void reply.headers({ ...REVALIDATED, etag: tag });
         if (isKnown(headers["if-none-match"], tag)) return reply.code(304).send();
         const bytes = replica.read((view) => format.encode(view, query.since));
-        context.budgets?.sentBytes(reply, bytes.length);
         return reply.type(BINARY).send(Buffer.from(bytes));
       });
     },

@@ -33,7 +33,6 @@ import { describeRows, listRows } from "../groups/fleet-listing.ts";
 import { listedFor } from "../groups/listed-ranges.ts";
 import { REVALIDATED } from "../server/caching.ts";
 import { type Exchange, exchangeOf } from "../server/exchange.ts";
-import { jsonBytes } from "../server/json-bytes.ts";
 import { exactObject, group, groupIdParams, numberInQuery, partialObject } from "../server/schemas.ts";
 import { toJson, writingJson } from "../groups/wire-json.ts";
 import { parseGroupPrefix } from "../../group-prefix.ts";
@@ -104,7 +103,7 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
       await context.fleet?.checkAgain(grant);
       grant.checkValid();
       if (grant.user !== user) checkCovered(page, grant);
-      context.budgets?.sent(reply, page);
+      context.memory.of(reply).meterValue(page);
       return page;
     },
   );
@@ -215,7 +214,7 @@ function valueRoute(app: FastifyInstance, context: RouteContext): void {
     async ({ params, query, headers }, reply) => {
       // Before the session token, as for a write and in a batch.
       parseGroupId(params.id);
-      const body = await readValue(context, params.id, query, headers, exchangeOf(reply, context.budgets));
+      const body = await readValue(context, params.id, query, headers, exchangeOf(reply, context.memory));
       void reply.headers(REVALIDATED);
       return body ?? reply.code(304).send();
     },
@@ -243,7 +242,7 @@ export async function readValue(
     exchange.header("etag", tag);
     if (isKnown(headers["if-none-match"], tag)) return undefined;
     const value = writingJson(() => toJson(context.userWrites.valueAt(replica, [query.key ?? []].flat())));
-    writingJson(() => exchange.meter?.(jsonBytes(value)));
+    writingJson(() => exchange.holding.meterValue(value));
     return { id: formatGroupId(status.id), type: status.type, digest, value };
   };
   return await withReplica(context, status, read);

@@ -56,7 +56,7 @@ export function presenceRoutes(app: FastifyInstance, context: RouteContext): voi
       const present = await withReplica(context, group, presentIn);
       const body = { present: (await shared?.complete(group, present)) ?? present };
       grant.checkValid();
-      context.budgets?.sent(reply, body);
+      context.memory.of(reply).meterValue(body);
       return body;
     },
   );

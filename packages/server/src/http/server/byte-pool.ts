@@ -1,4 +1,4 @@
-// Bounds the bytes that the open requests of each user hold in memory.
+// Bounds the bytes that the open requests of each owner hold in memory.
 import { rateLimited } from "./rate-limited.ts";
 
 const RETRY_MS = 1000;
@@ -17,26 +17,40 @@ export class BytePool {
     this.#bytesMax = bytesMax;
   }
 
-  /** Any amount fits while the user has nothing else than `ownBytes`, which the same request has taken before. */
-  tryTake(user: string, bytes: number, ownBytes = 0): boolean {
-    const use = this.#uses.get(user) ?? { bytes: 0, waiting: new Set() };
-    if (use.bytes > ownBytes && use.bytes + bytes > this.#bytesMax()) return false;
-    use.bytes += bytes;
-    this.#uses.set(user, use);
+  /** Any amount fits while the owner has nothing else than `ownBytes`, which the same request has taken before. */
+  fits(owner: string, bytes: number, ownBytes = 0): boolean {
+    const held = this.#uses.get(owner)?.bytes ?? 0;
+    return held <= ownBytes || held + bytes <= this.#bytesMax();
+  }
+
+  isFull(owner: string): boolean {
+    return !this.fits(owner, 0);
+  }
+
+  tryTake(owner: string, bytes: number): boolean {
+    if (!this.fits(owner, bytes)) return false;
+    this.add(owner, bytes);
     return true;
   }
 
+  /** Takes bytes whether they fit or not. */
+  add(owner: string, bytes: number): void {
+    const use = this.#uses.get(owner);
+    if (use !== undefined) use.bytes += bytes;
+    else if (bytes > 0) this.#uses.set(owner, { bytes, waiting: new Set() });
+  }
+
   /** Waits for room. Rejects with `RATE_LIMITED`. */
-  async take(user: string, bytes: number, waitMs: number): Promise<void> {
-    if (this.tryTake(user, bytes)) return;
-    const { waiting } = this.#uses.get(user) as Use;
+  async take(owner: string, bytes: number, waitMs: number): Promise<void> {
+    if (this.tryTake(owner, bytes)) return;
+    const { waiting } = this.#uses.get(owner) as Use;
     await new Promise<void>((resolve, reject) => {
       const timer = setTimeout(() => {
         waiting.delete(attempt);
         reject(tooMuchAtOnce());
       }, waitMs).unref();
       const attempt = (): boolean => {
-        if (!this.tryTake(user, bytes)) return false;
+        if (!this.tryTake(owner, bytes)) return false;
         clearTimeout(timer);
         resolve();
         return true;
@@ -45,18 +59,21 @@ export class BytePool {
     });
   }
 
-  give(user: string, bytes: number): void {
-    const use = this.#uses.get(user);
+  give(owner: string, bytes: number): void {
+    const use = this.#uses.get(owner);
     if (use === undefined) return;
     use.bytes -= bytes;
     for (const attempt of use.waiting) {
       if (!attempt()) break;
       use.waiting.delete(attempt);
     }
-    if (use.bytes === 0) this.#uses.delete(user);
+    if (use.bytes === 0) this.#uses.delete(owner);
   }
 }
 
 export function tooMuchAtOnce(): Error {
-  return rateLimited("the open requests of this user hold too much memory", RETRY_MS);
+  return rateLimited(
+    "the open requests of this user, or of all tokens, hold too much memory; send fewer at a time, and read their responses",
+    RETRY_MS,
+  );
 }

@@ -4,7 +4,7 @@ import { ReplicationError } from "@coppice/replication";
 import type { UserWrites } from "@coppice/replication/internal";
 import { jsonBytes, sumOver } from "./json-bytes.ts";
 
-type Room = NonNullable<UserWrites["room"]>;
+export type Room = NonNullable<UserWrites["room"]>;
 
 /** A longer text waits for its connection as bytes, outside the heap. Otherwise responses that each fit could fill it together. */
 export const TEXT_LENGTH_MAX: number = 64 << 10;
