@@ -43,7 +43,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["checks", "the server's CPU time for a row write with a check, beside one without: half a minute"],
   ["pressure", "a user's latency while another account presses against the limits: six minutes"],
   ["fleet-editors", "Yjs editors on a fleet beside Hocuspocus with Redis, needs redis-server: two minutes"],
-  ["stores", "three daemons beside etcd and NATS KV, needs etcd, etcdctl and nats-server: five minutes"],
+  ["stores", "three daemons beside etcd and NATS KV, needs etcd, etcdctl and nats-server: ten minutes"],
   ["http", "the HTTP server of a daemon beside bare node:http: a minute"],
 ]);
 

@@ -1,6 +1,6 @@
 /**
- * Three daemons as a key-value store, beside etcd and NATS KV, each through its Node.js client. The sections are `rates`, `command`,
- * `pause`, `restart`, `journals` and `start`. `--release PROJECT` adds the version of Coppice that is installed in a project.
+ * Three daemons as a key-value store, beside etcd and NATS KV, each through its Node.js client. The sections are `writes`, `reads`,
+ * `command`, `pause`, `restart`, `shapes`, `slow-disk`, `journals` and `start`. `--release PROJECT` adds the version of Coppice that is installed in a project.
  */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -15,9 +15,21 @@ import { inDirectory } from "./replication/directory.ts";
 import { Cluster, retry } from "./stores/cluster.ts";
 import { callers, inRounds, printRow, quantile, timed } from "./stores/rounds.ts";
 import { start } from "./stores/start.ts";
-import { type Client, type Coppice, type Place, type System, coppice, etcd, nats } from "./stores/systems.ts";
+import {
+  type Client,
+  type Coppice,
+  type Place,
+  type System,
+  coppice,
+  etcd,
+  nats,
+  onSlowDisk,
+} from "./stores/systems.ts";
 
 const KEYS = 100_000;
+const COUNTERS = 10_000;
+const LARGE_KEYS = 10_000;
+const SLOW_SYNC_MS = 2;
 const JOURNALS = 10_000;
 const WARM_UP_MS = 5000;
 const TURN_MS = 3000;
@@ -37,7 +49,7 @@ interface Entrant {
 
 const valueOf = (serial: number): string => VALUES[serial % VALUES.length] as string;
 /** A prime stride visits all keys, in an order that helps no cache. */
-const nextKey = (entrant: Entrant): number => (entrant.calls++ * 7919) % KEYS;
+const nextKey = (entrant: Entrant): number => (entrant.calls++ * 7919) % entrant.values.length;
 
 async function read({ client, values }: Pick<Entrant, "client" | "values">, key: number): Promise<void> {
   assert.equal(await client.get(`k${key}`), values[key]);
@@ -47,11 +59,11 @@ async function write({ client, values, calls }: Entrant, key: number): Promise<v
   await client.put(`k${key}`, (values[key] = valueOf(calls)));
 }
 
-async function enter(system: System, directory: string): Promise<Entrant> {
+async function enter(system: System, directory: string, keys: number = KEYS): Promise<Entrant> {
   console.error(`Starting and filling ${system.name} ...`);
   const cluster = await Cluster.start(system, directory, 3);
   const { place, client } = await cluster.leader();
-  const values = Array.from({ length: KEYS }, (_, key) => valueOf(key));
+  const values = Array.from({ length: keys }, (_, key) => valueOf(key));
   const entries = values.map((value, key) => [`k${key}`, value] as const);
   await callers(
     4,
@@ -61,31 +73,68 @@ async function enter(system: System, directory: string): Promise<Entrant> {
   return { cluster, place, client, values, calls: 0 };
 }
 
-async function rates(entrants: readonly Entrant[]): Promise<void> {
-  for (const [kind, act] of Object.entries({ writes: write, reads: read })) {
-    const run = (entrant: Entrant, count: number, ms: number, endAt = performance.now() + ms): Promise<number[]> =>
-      callers(
-        count,
-        () => performance.now() < endAt,
-        () => act(entrant, nextKey(entrant)),
-      );
-    for (const count of [64, 1]) {
-      for (const entrant of entrants) await run(entrant, count, WARM_UP_MS);
-      await inRounds(entrants, async (entrant) => {
-        // Connections may have closed during the turns of the others.
-        await run(entrant, count, 200);
-        const [startedAt, cpuMs] = [performance.now(), entrant.cluster.cpuMs()];
-        const times = await run(entrant, count, TURN_MS);
-        return {
-          [`${kind} a second, ${count} at a time`]: (1000 * times.length) / (performance.now() - startedAt),
-          "  p99, ms": quantile(times, 0.99),
-          "  the servers' CPU time for each, µs": (1000 * (entrant.cluster.cpuMs() - cpuMs)) / times.length,
-        };
-      });
-    }
+type Act = (entrant: Entrant, key: number) => Promise<unknown>;
+
+/** @param counts the numbers of concurrent callers */
+async function rates(entrants: readonly Entrant[], kind: string, act: Act, counts: readonly number[]): Promise<void> {
+  const run = (entrant: Entrant, count: number, ms: number, endAt = performance.now() + ms): Promise<number[]> =>
+    callers(
+      count,
+      () => performance.now() < endAt,
+      () => act(entrant, nextKey(entrant)),
+    );
+  for (const count of counts) {
+    for (const entrant of entrants) await run(entrant, count, WARM_UP_MS);
+    await inRounds(entrants, async (entrant) => {
+      // Connections may have closed during the turns of the others.
+      await run(entrant, count, 200);
+      const [startedAt, cpuMs] = [performance.now(), entrant.cluster.cpuMs()];
+      const times = await run(entrant, count, TURN_MS);
+      return {
+        [`${kind} a second, ${count} at a time`]: (1000 * times.length) / (performance.now() - startedAt),
+        "  p99, ms": quantile(times, 0.99),
+        "  the servers' CPU time for each, µs": (1000 * (entrant.cluster.cpuMs() - cpuMs)) / times.length,
+      };
+    });
   }
-  const sample = Array.from({ length: KEYS / 100 }, (_, index) => 100 * index);
-  for (const entrant of entrants) for (const place of entrant.cluster.places) await readAt(entrant, place, sample);
+}
+
+async function writes(entrants: readonly Entrant[], kind: string = "writes"): Promise<void> {
+  await rates(entrants, kind, write, [64, 1]);
+  for (const entrant of entrants) {
+    const sample = Array.from({ length: entrant.values.length / 100 }, (_, index) => 100 * index);
+    for (const place of entrant.cluster.places) await readAt(entrant, place, sample);
+  }
+}
+
+/** The systems without counters put a number into as many keys. */
+async function shapes(entrants: readonly Entrant[]): Promise<void> {
+  const increment: Act = ({ client, calls }, key) =>
+    client.increment?.(`c${key % COUNTERS}`) ?? client.put(`c${key % COUNTERS}`, String(calls));
+  await rates(entrants, "increments of 10,000 counters", increment, [64]);
+  const large = (serial: number): string =>
+    Array.from({ length: 10 }, (_, part) => valueOf(7 * serial + part)).join("");
+  await rates(
+    entrants,
+    "writes of 1 kB",
+    ({ client, calls }, key) => client.put(`l${key % LARGE_KEYS}`, large(calls)),
+    [64],
+  );
+}
+
+async function leave(entrants: readonly Entrant[]): Promise<void> {
+  for (const { client, cluster } of entrants) {
+    await client.close?.();
+    await cluster.kill();
+  }
+}
+
+async function slowDisk(systems: readonly System[], directory: string): Promise<void> {
+  const entrants: Entrant[] = [];
+  for (const system of onSlowDisk(systems, SLOW_SYNC_MS, directory))
+    entrants.push(await enter(system, directory, KEYS / 10));
+  await writes(entrants, `sync of ${SLOW_SYNC_MS} ms more: writes`);
+  await leave(entrants);
 }
 
 async function readAt({ cluster, values }: Entrant, place: Place, keys: readonly number[]): Promise<void> {
@@ -183,19 +232,21 @@ const { values: options, positionals } = parseArgs({
   allowPositionals: true,
 });
 const SECTIONS: Readonly<Record<string, (entrants: readonly Entrant[]) => Promise<void>>> = {
-  rates,
+  writes,
+  reads: (entrants) => rates(entrants, "reads", read, [64, 1]),
   command: (entrants) => inRounds(entrants, command, 9),
   pause,
   restart: (entrants) => inRounds(entrants, restart),
+  shapes,
 };
-const names = [...Object.keys(SECTIONS), "journals", "start"];
+const names = [...Object.keys(SECTIONS), "slow-disk", "journals", "start"];
 if (!positionals.every((name) => names.includes(name))) {
   console.error(`the sections are ${names.join(", ")}`);
   process.exit(2);
 }
 const isChosen = (name: string): boolean => positionals.length === 0 || positionals.includes(name);
 const sections = Object.entries(SECTIONS).filter(([name]) => isChosen(name));
-const others = sections.length > 0 ? [etcd(), nats()] : [];
+const others = sections.length > 0 || isChosen("slow-disk") ? [etcd(), nats()] : [];
 installPeers();
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
 await inDirectory(async (directory) => {
@@ -207,11 +258,13 @@ await inDirectory(async (directory) => {
     `Node.js ${process.versions.node}`,
     systems.map(({ name }) => name),
   );
+  printRow(
+    "syncs a write on two nodes",
+    systems.map(({ syncs }) => (syncs ? "yes" : "no")),
+  );
   for (const [, run] of sections) await run(entrants);
-  for (const { client, cluster } of entrants) {
-    await client.close?.();
-    await cluster.kill();
-  }
+  await leave(entrants);
+  if (isChosen("slow-disk")) await slowDisk(systems, directory);
   if (isChosen("journals")) await journals(builds, directory);
   if (isChosen("start")) await start(builds, directory);
 });

@@ -1,4 +1,4 @@
-// How each key-value store is started and reached. Every address is on loopback, and no system calls fsync for a write.
+// How each key-value store is started and reached. Every address is on loopback, and all other settings are the defaults.
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
@@ -11,6 +11,8 @@ export interface Client {
   put(key: string, value: string): Promise<unknown>;
   putAll(entries: readonly (readonly [string, string])[]): Promise<unknown>;
   get(key: string): Promise<unknown>;
+  /** Of a counter that is a group by itself. The other systems have none. */
+  increment?(key: string): Promise<unknown>;
   isLeader?(): Promise<boolean>;
   close?(): Promise<void>;
 }
@@ -26,6 +28,8 @@ export type Command = readonly [file: string, ...args: string[]];
 
 export interface System {
   readonly name: string;
+  /** Whether a write is synced to the disks of two nodes before it resolves. */
+  readonly syncs: boolean;
   server(place: Place, all: readonly Place[]): Command;
   connect(place: Place, isFirst?: boolean): Promise<Client>;
   /** Prints the value of a key. Debian has no command for NATS. */
@@ -39,6 +43,7 @@ export interface Coppice extends System {
 
 const url = (port: number): string => `http://127.0.0.1:${port}`;
 const GROUP = "kv/all";
+const ACK = { replicas: 1, durable: true };
 
 /** @param bundle the folder `bundle` of a package */
 export async function coppice(name: string, bundle: string): Promise<Coppice> {
@@ -48,12 +53,13 @@ export async function coppice(name: string, bundle: string): Promise<Coppice> {
     library.createHttpClient({
       urls: [url(port)],
       token: readFileSync(join(data, "token"), "utf8").trim(),
-      ...("nodeFetch" in library && { batch: true, fetch: library.nodeFetch }),
     });
   const invite = ({ data }: Place): string =>
     execFileSync(process.execPath, [script, "invite", "--data", data], { encoding: "utf8", stdio: "pipe" }).trim();
   return {
     name,
+    // Release 0.6.0 does not sync at the node that takes the write.
+    syncs: name !== "release",
     bundle,
     http,
     server: (place, [first = place]) => [
@@ -63,9 +69,6 @@ export async function coppice(name: string, bundle: string): Promise<Coppice> {
       `--data=${place.data}`,
       `--http=127.0.0.1:${place.port}`,
       `--listen=/ip4/127.0.0.1/tcp/${place.peerPort}`,
-      // The others limit no rate.
-      "--http-requests-per-second=1000000",
-      "--http-requests-per-second-per-address=1000000",
       ...(place === first || existsSync(place.data) ? [] : [`--join=${invite(first)}`]),
     ],
     get: ({ data }, key) => [process.execPath, script, "get", GROUP, key, "--data", data],
@@ -74,13 +77,15 @@ export async function coppice(name: string, bundle: string): Promise<Coppice> {
       const putAll: Client["putAll"] = (entries) =>
         client.write(GROUP, {
           type: "lwwmap",
-          ack: { replicas: 1 },
+          ack: ACK,
           operations: entries.map((args) => ({ op: "set", args })),
         });
       return {
         putAll,
         put: (key, value) => putAll([[key, value]]),
         get: async (key) => (await client.read(GROUP, { key })).value,
+        increment: (key) =>
+          client.write(`counters/${key}`, { type: "gcounter", ack: ACK, operations: [{ op: "increment" }] }),
       };
     },
   };
@@ -90,6 +95,7 @@ export function etcd(): System {
   const [server, command] = [program("etcd"), program("etcdctl")];
   return {
     name: "etcd",
+    syncs: true,
     server: ({ name, data, port, peerPort }, all) => [
       server,
       `--name=${name}`,
@@ -107,6 +113,7 @@ export function nats(): System {
   const server = program("nats-server");
   return {
     name: "NATS",
+    syncs: false,
     server: ({ name, data, port, peerPort }, all) => [
       server,
       `--server_name=${name}`,
@@ -122,6 +129,17 @@ export function nats(): System {
   };
 }
 
+/** The same systems on a disk whose sync takes so much longer. Compiles a program into `directory`. */
+export function onSlowDisk(systems: readonly System[], delayMs: number, directory: string): System[] {
+  const slow = join(directory, "slow-sync");
+  execFileSync(program("cc"), ["-O2", "-o", slow, join(import.meta.dirname, "../../src/stores/slow-sync.c")]);
+  return systems.map((system) => ({
+    ...system,
+    name: `${system.name}-slow`,
+    server: (...where) => [slow, String(1000 * delayMs), ...system.server(...where)],
+  }));
+}
+
 function peerClient(name: string): System["connect"] {
   return async ({ port }, isFirst) => {
     type Adapter = { connect(port: number, isFirst?: boolean): Promise<Client> };
@@ -133,6 +151,6 @@ function program(name: string): string {
   const folders = [...(process.env["PATH"] ?? "").split(delimiter), "/usr/sbin"];
   const path = folders.map((folder) => join(folder, name)).find((each) => existsSync(each));
   if (path !== undefined) return path;
-  console.error(`${name} was not found. On Debian: apt-get install etcd-server etcd-client nats-server`);
+  console.error(`${name} was not found. On Debian: apt-get install etcd-server etcd-client nats-server gcc`);
   process.exit(2);
 }
