@@ -262,8 +262,7 @@ class SimulatedBackend extends StorageBackend {
   }
 
   protected override async doWrite(ops: readonly Op[], sync: boolean): Promise<void> {
-    if (sync) await this.#logs.cover(async () => this.#disk.write(ops, true));
-    else this.#disk.write(ops, false);
+    await this.#logs.cover(async () => this.#disk.write(ops, sync), sync);
   }
 
   protected override async doGetMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {

@@ -36,13 +36,12 @@ export class LogSync {
     this.#current = this.#syncedBytes = undefined;
   }
 
-  /** Call it before each write that is not synced. */
-  writing(): void {
-    this.#syncedBytes = undefined;
-  }
-
-  /** Runs `write`, a synced write of LevelDB with nothing beside it, and syncs the logs that it does not cover. */
-  async cover(write: () => Promise<void>): Promise<void> {
+  /** Runs each write of LevelDB, with nothing beside it. After a synced one, it syncs the logs that the write does not cover. */
+  async cover(write: () => Promise<void>, isSynced: boolean): Promise<void> {
+    if (!isSynced) {
+      this.#syncedBytes = undefined;
+      return await write();
+    }
     const before = this.#syncedBytes ?? this.#size();
     this.#syncedBytes = undefined;
     await write();
