@@ -73,10 +73,11 @@ test.for([
   expect(await write(gets(1))).toMatchObject({ status: 200 });
 });
 
-test("results that each fit are sent, however many are asked for at once", async () => {
+test("results that each fit are sent or put off, however many are asked for at once", async () => {
   const { write, batch } = await start(`€${TEXT}`);
-  for (const { status, code } of await Promise.all(times(10, () => write(gets(16)))))
-    expect(status === 200 || code === "MEMORY_SHORT").toBe(true);
+  const answers = await Promise.all(times(10, () => write(gets(16))));
+  for (const { status, code, applied } of answers)
+    expect(status === 200 || code === "MEMORY_SHORT" || (code === "RATE_LIMITED" && applied !== true)).toBe(true);
   expect(await batch(times(10, () => ({ group: "g", write: { operations: gets(1000) } })))).toEqual(new Set([422]));
   const keyed = times(100, (index) => ({
     group: "g",

@@ -69,7 +69,7 @@ test("a proxy's success is not taken for that of a write or a deletion", async (
   expect(other.node.group("views")?.phase).toBe("deleted");
 });
 
-test("a proxy that refuses only one request fails that call at once", async () => {
+test("a proxy that refuses only one request fails that call without a move", async () => {
   const { first, second, client } = await start();
   first.page = (path) => (path.includes("secret") ? [403] : undefined);
   await expect(client.read("secret")).rejects.toMatchObject({ code: "UNREACHABLE" });

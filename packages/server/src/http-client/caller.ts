@@ -134,7 +134,9 @@ export class Caller {
         call.triesAnotherNode = false;
         return "at once";
       }
-      if (outcome.isOfBatch !== true) return "end";
+      // The node may have returned between its proxy's response and the probe.
+      const mayBeBack = outcome.foreignStatus !== undefined && outcome.applied !== false && call.isAlone !== true;
+      if (outcome.isOfBatch !== true && !mayBeBack) return "end";
       call.isAlone = true;
       return "at once";
     }

@@ -59,8 +59,8 @@ test(
 test.each([
   [413, "text/html", { code: "BODY_TOO_LARGE", applied: false }, 1],
   [431, "text/plain", { code: "UNREACHABLE", applied: false }, 1],
-  [404, "text/html", { code: "UNREACHABLE", applied: undefined }, 1],
-  [200, "text/html", { code: "UNREACHABLE", applied: undefined }, 1],
+  [404, "text/html", { value: 1 }, 2],
+  [200, "text/html", { value: 1 }, 2],
   [200, "application/json", { value: 1 }, 2],
   [429, "text/html", { value: 1 }, 2],
   [502, "text/html", { value: 1 }, 2],

@@ -126,7 +126,8 @@ test.for([
   [{}, "a1 a1 a2 b1"],
   [{ order: "key" }, "a1 b1 a1 a2"],
 ] as const)("with the options %o, a retry leads to the order %s", async ([options, expected]) => {
-  const map = clientOf([await serve()]).liveMap("m", options);
+  const urls = [(await serve()).gateway.url];
+  const map = createHttpClient({ urls, token: TOKEN, batch: false }).liveMap("m", options);
   onTestFinished(() => map.close());
   const sent: string[] = [];
   intercept(async (send, _url, init) => {

@@ -35,6 +35,11 @@ export class ResultRoom {
     return this.#caller.isFull ? BUFFERED_BYTES : HELD_BYTES_MAX;
   }
 
+  /** The bytes that {@link admits} bounds for a request. */
+  heldWith({ stage }: Share): number {
+    return this.#held("unsent") + (stage === "unsent" ? 0 : this.#held(stage));
+  }
+
   /** Whether a request may build its result. */
   admits({ stage, bytes }: Share): boolean {
     const bytesMax = this.#bytesMax;

@@ -83,7 +83,7 @@ test("a reader that takes nothing is disconnected, which frees its room", async 
 });
 
 test.for([true, false])(
-  "a large body waits for an earlier one, and a small one does not (chunks: %s)",
+  "a large body waits for an earlier one, and a medium one does not (chunks: %s)",
   async (inChunks) => {
     const { node, begin, write } = await start();
     const body = JSON.stringify(set("slow", PAGE));
@@ -92,7 +92,7 @@ test.for([true, false])(
     await once(slow.sent, "continue");
     slow.sent.write(body.slice(0, 10));
     const waiting = write(set("large", PAGE));
-    for (const key of ["a", "b", "c"]) await write(set(key, 1));
+    for (const key of ["a", "b", "c"]) await write(set(key, "y".repeat(5000)));
     expect(node.group("m")?.events).toBe(3);
     slow.sent.end(body.slice(10));
     expect([(await slow.head).statusCode, (await waiting).status]).toEqual([200, 200]);

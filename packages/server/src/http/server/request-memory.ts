@@ -14,7 +14,8 @@ const BODY_FACTOR = 64;
 const SMALL_BYTES = 512;
 /** A connection's buffer takes such a response at once. Tokens share their room, so one reader could otherwise stop all others. */
 export const BUFFERED_BYTES: number = 64 << 10;
-const WAIT_MS = 30_000;
+/** Shorter than the silence after which the HTTP client gives an attempt up, and then cannot know that it was not applied. */
+const WAIT_MS = 10_000;
 /** The owner of what tokens hold. No user has an empty id. */
 const TOKENS = "";
 
@@ -58,8 +59,9 @@ export class RequestMemory {
   #admitBody(request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void): void {
     const { "content-length": length = 0, "transfer-encoding": encoding } = request.headers;
     if (encoding === undefined && Number(length) <= SMALL_BYTES) return done();
-    const owner = userOf(request) ?? TOKENS;
     let bytes = Math.min(encoding === undefined ? Number(length) : Infinity, request.routeOptions.bodyLimit);
+    // Medium bodies have a share of their own, so that a batch of small calls never waits behind an upload.
+    const owner = `${bytes <= BUFFERED_BYTES ? "medium" : "large"} ${userOf(request) ?? TOKENS}`;
     const shrink = (rest: number): void => {
       this.#bodies.give(owner, Math.max(0, bytes - rest));
       bytes = Math.min(bytes, rest);
@@ -87,6 +89,8 @@ export interface Line {
   onEnd(fn: () => void): void;
   /** Gets the size of the line so far. */
   onSize(bytes: number): void;
+  /** What a token's batch holds within its own bound. That is no reason for a refusal. */
+  batchBytes(): number;
 }
 
 /** The bytes of one response, from when it is built until it has left. Each call states the whole size so far. */
@@ -111,10 +115,14 @@ export class Holding {
     return this.#memory.responses.isFull(this.#owner);
   }
 
+  get #ownBytes(): number {
+    return Math.max(this.#bytes, (this.#user === undefined && this.#line?.batchBytes()) || 0);
+  }
+
   /** For a request that has changed nothing. Throws `RATE_LIMITED` if the owner's other responses leave no room. */
   take(bytes: number): void {
     const isRefusable = bytes > Math.max(this.#bytes, this.#user === undefined ? BUFFERED_BYTES : SMALL_BYTES);
-    if (isRefusable && !this.#memory.responses.fits(this.#owner, bytes - this.#bytes, this.#bytes))
+    if (isRefusable && !this.#memory.responses.fits(this.#owner, bytes - this.#bytes, this.#ownBytes))
       throw tooMuchAtOnce();
     this.keep(bytes);
   }
@@ -155,7 +163,7 @@ export class Holding {
 
   /** Call it before a write whose response is of unknown size. Throws `RATE_LIMITED`. */
   checkRoom(): void {
-    if (this.isFull) throw tooMuchAtOnce();
+    if (!this.#memory.responses.fits(this.#owner, 0, this.#ownBytes)) throw tooMuchAtOnce();
   }
 
   /** For the retry of an applied write: calls `build` once there is room. Rejects with `CLOSED` if the caller leaves before. */
