@@ -40,3 +40,10 @@ test("the outer signal ends all waits, and many different timeouts leave few tim
     expect((await wait).signal.reason.message).toBe("outer");
   expect(vi.getTimerCount()).toBe(0);
 });
+
+test("a timer that cannot be unreferenced ends with its last wait", async () => {
+  const cleared = vi.fn<(timer: number) => void>();
+  vi.stubGlobal("setTimeout", () => 7).stubGlobal("clearTimeout", cleared);
+  await new SharedTimeouts(late).run(1000, async () => {}).finally(() => vi.unstubAllGlobals());
+  expect(cleared).toHaveBeenCalledWith(7);
+});

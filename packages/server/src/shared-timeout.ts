@@ -35,9 +35,16 @@ export class SharedTimeouts {
     try {
       return await run(timeout.signal);
     } finally {
-      if (--timeout.waits === 0 && this.#joinable.get(timeoutMs) === timeout) timeout.timer.unref?.();
-      else if (timeout.waits === 0) timeout.stop();
+      if (--timeout.waits === 0) this.#rest(timeoutMs, timeout);
     }
+  }
+
+  /** Where a timer is a number, as in a page, an unused one would keep the program alive. */
+  #rest(timeoutMs: number, timeout: Timeout): void {
+    const isJoinable = this.#joinable.get(timeoutMs) === timeout;
+    if (isJoinable && typeof timeout.timer === "object") return void timeout.timer.unref();
+    if (isJoinable) this.#joinable.delete(timeoutMs);
+    timeout.stop();
   }
 
   #timeoutOf(timeoutMs: number): Timeout {
