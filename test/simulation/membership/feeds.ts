@@ -53,12 +53,14 @@ class FeedWorld extends MembershipWorld {
     [2, "session", (_, site, node) => this.#writeRow(site, node, SESSIONS)],
     [8, "tag", (_, site, node) => this.#toggleTag(site, node)],
     [3, "lease", (_, site, node) => this.#lease(site, node)],
-    [1, "deletion", (_, __, node) => node.delete([CARDS.name])],
+    [1, "deletion", (_, __, node) => this.#delete(node)],
     [1, "sink outage", (_, site) => this.#stopSink(site)],
   ];
   readonly #lifetimeMs = this.random.pick([1500, 3000, 6000]);
   readonly #writes: Write[] = [];
   readonly #sinks = new Map<Site, Sink>();
+  /** The writes that a node has deleted before it was a member. It may withdraw that deletion, which does not bring them back. */
+  readonly #deletedOutside = new Set<number>();
   #next = 0;
 
   override optionsOf(site: Site): NodeOptions {
@@ -122,6 +124,14 @@ class FeedWorld extends MembershipWorld {
     const held = site.holdings([[name]]);
     await written;
     if (site.node === node) addAll(site.acknowledged, held);
+  }
+
+  #delete(node: Node): Promise<void> {
+    const status = node.phase === "member" ? undefined : node.group([CARDS.name]);
+    for (const { number, group, epoch, event } of this.#writes)
+      if (group === CARDS.name && status?.epoch === epoch && (status.vector[event.actor] ?? 0) >= event.seq)
+        this.#deletedOutside.add(number);
+    return node.delete([CARDS.name]);
   }
 
   #writeRow(site: Site, node: Node, table: Subject): Promise<void> {
@@ -190,7 +200,7 @@ class FeedWorld extends MembershipWorld {
       // A later epoch does not show whether a write has counted.
       if ((status?.epoch ?? epoch) > epoch) continue;
       const isHeld = status?.epoch === epoch && (status.vector[event.actor] ?? 0) >= event.seq;
-      if (!isHeld && sink.writes.has(number))
+      if (!isHeld && sink.writes.has(number) && !this.#deletedOutside.has(number))
         return ["stable feed", `the sink of ${site.name} has got write ${number}, which a crash has undone`];
       if (isHeld && author === site && user !== undefined && !sink.users.has(user))
         return ["feed's users", `the sink of ${site.name} was not told the user of write ${number}`];

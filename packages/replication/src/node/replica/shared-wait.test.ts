@@ -24,7 +24,7 @@ test("each write of one tick gets the level, the timeout and the signal that it 
       .mutate((counter) => counter.increment(), options)
       .then(
         () => there.value(),
-        ({ message }: Error) => /within \d+ ms|left/.exec(message)?.[0],
+        (error) => /within \d+ ms|left/.exec(String(error))?.[0],
       ),
   );
   leaving.abort(new Error("left"));
