@@ -31,6 +31,8 @@ import { LostGroups } from "./lost-groups.ts";
 import { type LookupsEnvironment, StoreLookups } from "./store-lookups.ts";
 
 const DAY_MS = 24 * 3_600_000;
+/** Every write waits for its journal record, and the next snapshot replaces that. A client keeps unsent records for long, so it compresses all. */
+const PLAIN_RECORD_BYTES_MAX = 256 * 1024;
 
 /**
  * Returns a store for all groups of a node in one backend. Throws `INVALID_OPTIONS` or `INVALID_ADAPTER`. `open` fails
@@ -129,6 +131,7 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
       this.codec,
       now,
       receipts.map(({ key, value }) => ({ op: "put", key, value })),
+      PLAIN_RECORD_BYTES_MAX,
     );
     if (commit.receipts !== undefined) this.#added.receipts.sweep(now);
     const { snapshots } = commit;

@@ -70,12 +70,15 @@ export type MaybeLater<Value> = Value | Promise<Value>;
 /**
  * Encodes ids and meta data at once, and compresses bodies. Throws `TypeError`, or rejects with it, for what makes no
  * sense.
+ *
+ * @param plainBytesMax journal records up to this size are not compressed
  */
 export function packCommit(
   commit: GroupCommit,
   codec: Codec,
   now: number,
   receipts: readonly Op[] = NONE,
+  plainBytesMax: number = 0,
 ): MaybeLater<PackedCommit> {
   // All but large bodies is encoded before this returns: the caller may go on changing its vectors.
   for (const group of commit.snapshots ?? NONE) checkEpoch(group, 1);
@@ -87,7 +90,7 @@ export function packCommit(
   const superseded = each(commit.superseded, (state): Op => ({ op: "put", ...packSuperseded(state, now) }));
   const ops = [...superseded, ...each(commit.notes, encodeNote), ...receipts];
   const snapshots = eachOrLater(commit.snapshots, (group) => packSnapshot(group, codec));
-  const records = eachOrLater(commit.records, (record) => packEntry(record, codec));
+  const records = eachOrLater(commit.records, (record) => packEntry(record, codec, plainBytesMax));
   const whole = (packed: PackedCommit["snapshots"], entries: PackedCommit["records"]): PackedCommit => {
     return {
       created,
@@ -115,8 +118,6 @@ export function groupsOf(commits: readonly PackedCommit[]): (readonly PackedGrou
   return lists;
 }
 
-/** Every write waits for its record, and the next snapshot replaces that. */
-const RECORD_COMPRESSED_BYTES_MIN = 256 * 1024;
 const NONE: readonly never[] = [];
 
 /** Most commits are small, and most lists of theirs empty: making one for each would cost more than packing the rest. */
@@ -204,10 +205,10 @@ async function packLarge(group: GroupSnapshot, codec: Codec): Promise<PackedSnap
   return packed(meta, draftRecord(place, meta, whole.length), whole);
 }
 
-function packEntry(record: JournalRecord, codec: Codec): MaybeLater<PackedEntry> {
+function packEntry(record: JournalRecord, codec: Codec, plainBytesMax: number): MaybeLater<PackedEntry> {
   const { bytes } = record;
   checkBytes(bytes);
-  const body = packBody(bytes, bytes.length < RECORD_COMPRESSED_BYTES_MIN ? CODEC_NONE : codec);
+  const body = packBody(bytes, bytes.length <= plainBytesMax ? CODEC_NONE : codec);
   return body instanceof Promise ? body.then((smaller) => entryOf(record, smaller)) : entryOf(record, body);
 }
 
