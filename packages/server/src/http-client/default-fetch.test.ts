@@ -15,7 +15,7 @@ test("by default, concurrent writes share a request, which goes straight to the 
   onTestFinished(() => void Reflect.set(globalThis, DISPATCHER, former));
   Reflect.set(globalThis, DISPATCHER, {
     dispatch(request: { path: string; headers: object }, handler: unknown) {
-      seen.push([request.path, "accept-encoding" in (request.headers ?? {})]);
+      seen.push([/\/v1\/.*/.exec(request.path)?.[0], "accept-encoding" in (request.headers ?? {})]);
       return former.dispatch(request, handler);
     },
   });

@@ -161,6 +161,14 @@ export class Holding {
     this.#bytes = bytes;
   }
 
+  /** Gives back what is above this size, such as the results of a write that was then refused. */
+  shrink(bytes: number): void {
+    if (bytes >= this.#bytes) return;
+    const surplus = this.#bytes - bytes;
+    this.#bytes = bytes;
+    this.#memory.responses.give(this.#owner, surplus);
+  }
+
   /** Call it before a write whose response is of unknown size. Throws `RATE_LIMITED`. */
   checkRoom(): void {
     if (!this.#memory.responses.fits(this.#owner, 0, this.#ownBytes)) throw tooMuchAtOnce();
