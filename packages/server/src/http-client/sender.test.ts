@@ -166,3 +166,12 @@ test("a write whose upload outlasts the first attempt arrives with the second", 
   expect(await afterAMinute(client.write("c", INCREMENT))).toMatchObject({ results: [null] });
   expect(attempts).toHaveBeenCalledTimes(2);
 });
+
+test.for([".", ".."])("the group %s is the same alone and in a batch", async (group) => {
+  const { client } = await start();
+  await client.write(group, INCREMENT);
+  await Promise.all([client.write(group, INCREMENT), client.write(group, INCREMENT)]);
+  expect(await client.read(group)).toMatchObject({ value: 3 });
+  await client.delete(group);
+  await expect(client.read(group)).rejects.toMatchObject({ code: "GROUP_DELETED" });
+});

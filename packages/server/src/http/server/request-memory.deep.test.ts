@@ -3,6 +3,7 @@ import { NodeInternals } from "@coppice/replication/internal";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { createHttpClient } from "../../http-client/index.ts";
 import { TOKEN, serve } from "../gateway.test-support.ts";
 import type { GatewayOptions } from "../gateway.ts";
 
@@ -85,7 +86,7 @@ test("a reader that takes nothing is disconnected, which frees its room", async 
 test.for([true, false])(
   "a large body waits for an earlier one, and a medium one does not (chunks: %s)",
   async (inChunks) => {
-    const { node, begin, write } = await start();
+    const { node, gateway, begin, write } = await start();
     const body = JSON.stringify(set("slow", PAGE));
     const length = inChunks ? {} : { "content-length": body.length };
     const slow = begin("groups/m/operations", { ...length, expect: "100-continue" }, "POST");
@@ -93,7 +94,9 @@ test.for([true, false])(
     slow.sent.write(body.slice(0, 10));
     const waiting = write(set("large", PAGE));
     for (const key of ["a", "b", "c"]) await write(set(key, "y".repeat(5000)));
-    expect(node.group("m")?.events).toBe(3);
+    const client = createHttpClient({ urls: [gateway.url], token: TOKEN });
+    await Promise.all(Array.from({ length: 40 }, (_, key) => client.write("m", set(`k${key}`, "y".repeat(5000)))));
+    expect(node.group("m")?.events).toBe(43);
     slow.sent.end(body.slice(10));
     expect([(await slow.head).statusCode, (await waiting).status]).toEqual([200, 200]);
   },

@@ -14,6 +14,8 @@ const BODY_FACTOR = 64;
 const SMALL_BYTES = 512;
 /** A connection's buffer takes such a response at once. Tokens share their room, so one reader could otherwise stop all others. */
 export const BUFFERED_BYTES: number = 64 << 10;
+/** The batches of the HTTP client stay below this size. */
+export const MEDIUM_BODY_BYTES: number = 128 << 10;
 /** Shorter than the silence after which the HTTP client gives an attempt up, and then cannot know that it was not applied. */
 const WAIT_MS = 10_000;
 /** The owner of what tokens hold. No user has an empty id. */
@@ -61,7 +63,7 @@ export class RequestMemory {
     if (encoding === undefined && Number(length) <= SMALL_BYTES) return done();
     let bytes = Math.min(encoding === undefined ? Number(length) : Infinity, request.routeOptions.bodyLimit);
     // Medium bodies have a share of their own, so that a batch of small calls never waits behind an upload.
-    const owner = `${bytes <= BUFFERED_BYTES ? "medium" : "large"} ${userOf(request) ?? TOKENS}`;
+    const owner = `${bytes <= MEDIUM_BODY_BYTES ? "medium" : "large"} ${userOf(request) ?? TOKENS}`;
     const shrink = (rest: number): void => {
       this.#bodies.give(owner, Math.max(0, bytes - rest));
       bytes = Math.min(bytes, rest);
