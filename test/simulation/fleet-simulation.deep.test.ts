@@ -30,3 +30,7 @@ test("the oracles of a fleet hold under late commits, lost answers, kills, delet
   ])
     expect(report).toMatch(new RegExp(`${what} [1-9]`));
 });
+
+test("a client asks again for a group below its prefix that its server has failed to read", () => {
+  expect(simulate("--from", "468758", "--seeds", "1")).toContain("1 of 1 seeds, 0 violations");
+});

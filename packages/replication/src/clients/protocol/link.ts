@@ -165,6 +165,11 @@ export class ServerLink implements CoreRole {
       remove: (group) => this.#remove(group),
     });
     environment.antiEntropy.sections = clientSections(core);
+    // A server that fails to read a group sends nothing. Below a prefix, only the next comparison asks for it again.
+    environment.antiEntropy.requests.onTimedOut = (key) => {
+      if (!core.selection.selections.groups.has(key))
+        this.#repeatAt = Math.min(this.#repeatAt, core.now() + environment.syncIntervalMs);
+    };
     core.selection.restrict({
       addedPrefix: (prefix) => {
         // Of a prefix a client gets what rules cover. The group of that very id may be its own by a decision.

@@ -43,6 +43,8 @@ export class Requests {
   declare onIdle: ((peer: Peer, since: number) => void) | undefined;
   /** No response about a group is expected any more; see `work-stealing.ts`. */
   declare onEnded: ((key: string) => void) | undefined;
+  /** A request got no response, and is not repeated unless a reader waits for it. */
+  declare onTimedOut: ((key: string) => void) | undefined;
   readonly #core: CoreEnvironment;
   readonly #send: (peer: Peer, group: Group) => void;
   /** The peer whose response is expected, by group key. */
@@ -126,6 +128,7 @@ export class Requests {
         asked.delete(key);
         prioritized.delete(key);
         this.#ended(peer, key);
+        this.onTimedOut?.(key);
       }
       this.#fill(peer);
       if (peer.requests.open === 0) this.onIdle?.(peer, since);
