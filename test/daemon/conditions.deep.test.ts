@@ -60,7 +60,9 @@ async function damagedDirectory(): Promise<string> {
     await (await node.open(["n", id], type)).mutate((map) => map.set("k", randomBytes(4000).toString("hex")));
   await node.close();
   const log = join(directory, "db", readdirSync(join(directory, "db")).find((name) => name.endsWith(".log")) ?? "");
-  writeFileSync(log, readFileSync(log).fill(0x55, 80_000, 80_016));
+  // The damage hits the snapshots of the close. The journal keeps each group whole, so there is one condition.
+  const bytes = readFileSync(log);
+  writeFileSync(log, bytes.fill(0x55, bytes.length - 50_000, bytes.length - 49_984));
   return directory;
 }
 
