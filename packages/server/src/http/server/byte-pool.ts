@@ -7,6 +7,8 @@ interface Use {
   bytes: number;
   /** In order of arrival; each returns whether it has got its bytes. */
   readonly waiting: Set<() => boolean>;
+  /** How many have got their bytes after a wait. */
+  served: number;
 }
 
 export class BytePool {
@@ -37,25 +39,30 @@ export class BytePool {
   add(owner: string, bytes: number): void {
     const use = this.#uses.get(owner);
     if (use !== undefined) use.bytes += bytes;
-    else if (bytes > 0) this.#uses.set(owner, { bytes, waiting: new Set() });
+    else if (bytes > 0) this.#uses.set(owner, { bytes, waiting: new Set(), served: 0 });
   }
 
-  /** Waits for room. Rejects with `RATE_LIMITED`. */
+  /** Waits for room, for as long as the queue moves. Rejects with `RATE_LIMITED` once it has stood still for `waitMs`. */
   async take(owner: string, bytes: number, waitMs: number): Promise<void> {
     if (this.tryTake(owner, bytes)) return;
-    const { waiting } = this.#uses.get(owner) as Use;
+    const use = this.#uses.get(owner) as Use;
     await new Promise<void>((resolve, reject) => {
-      const timer = setTimeout(() => {
-        waiting.delete(attempt);
-        reject(tooMuchAtOnce());
-      }, waitMs).unref();
+      let timer: NodeJS.Timeout;
+      const wait = (served: number): void => {
+        timer = setTimeout(() => {
+          if (use.served > served) return wait(use.served);
+          use.waiting.delete(attempt);
+          reject(tooMuchAtOnce());
+        }, waitMs).unref();
+      };
+      wait(use.served);
       const attempt = (): boolean => {
         if (!this.tryTake(owner, bytes)) return false;
         clearTimeout(timer);
         resolve();
         return true;
       };
-      waiting.add(attempt);
+      use.waiting.add(attempt);
     });
   }
 
@@ -66,6 +73,7 @@ export class BytePool {
     for (const attempt of use.waiting) {
       if (!attempt()) break;
       use.waiting.delete(attempt);
+      use.served++;
     }
     if (use.bytes === 0) this.#uses.delete(owner);
   }
