@@ -71,7 +71,10 @@ describe("the thread of a SQLite backend", () => {
     await backend.open();
     await backend.write([put("acknowledged")]);
     const failure = { code: "IO", message: expect.stringMatching(/the SQLite thread has ended/) };
+    // The thread does not get the request, because it could otherwise answer before it ends.
+    const posted = vi.spyOn(threads.at(-1) as Worker, "postMessage").mockImplementation(() => {});
     const reading = backend.get("acknowledged").catch((error: unknown) => error);
+    await expect.poll(() => posted.mock.calls.length).toBe(1);
     await crash();
     expect(await reading).toMatchObject(failure);
     expect(await backend.get("acknowledged")).toEqual(Uint8Array.of(1));
@@ -84,8 +87,8 @@ describe("the thread of a SQLite backend", () => {
       for (let turn = 0; turn < turns; turn++) await new Promise(setImmediate);
       await crash();
       const there = (await backend.getMany(["k0", "k2500", "k4999"])).filter((value) => value !== undefined).length;
-      expect(await writing).toBe(there === 3 ? "done" : "IO");
-      expect([0, 3]).toContain(there);
+      // A crash between the commit and its answer leaves the whole write behind an error.
+      expect(["done 3", "IO 0", "IO 3"]).toContain(`${await writing} ${there}`);
       await backend.write(many(5000).map(({ key }) => ({ op: "del", key })));
     }
     await backend.write([put("after")], { sync: true });
