@@ -2,7 +2,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { onAbort } from "@coppice/storage/basics";
 import "@coppice/storage/dispose-symbols";
-import type { Actor, AnyCrdtType, CrdtType } from "@coppice/crdt";
+import { type Actor, type AnyCrdtType, type CrdtType, keptResult } from "@coppice/crdt";
 import { isBytes } from "@coppice/crdt/realm";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { ChangeStream } from "./change-stream.ts";
@@ -44,7 +44,7 @@ const SUBSCRIBE_OPTIONS: OptionNames<SubscribeOptions> = { atOnce: true };
 interface Known<Value> {
   readonly engine: GroupEngine;
   readonly version: number;
-  readonly value: Value;
+  readonly value: () => Value;
 }
 
 /**
@@ -156,9 +156,9 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
     const engine = this.#host.engine();
     if (engine.isMutating) return engine.value(this.type) as Value;
     if (this.#known?.engine !== engine || this.#known.version !== engine.version) {
-      this.#known = { engine, version: engine.version, value: engine.value(this.type) as Value };
+      this.#known = { engine, version: engine.version, value: keptResult(() => engine.value(this.type) as Value) };
     }
-    return this.#known.value;
+    return this.#known.value();
   }
 
   /** Calls `fn` with a consistent view, for point reads that do not build the whole value. */
