@@ -9,9 +9,17 @@ export type Golden = Record<string, string>;
  * format that no release has had.
  */
 export function expectGolden(name: string, actual: Golden): void {
-  const file = new URL(`golden/${name}.json`, import.meta.url);
-  if (process.env["COPPICE_UPDATE_GOLDEN"] === "1") writeFileSync(file, `${JSON.stringify(actual, undefined, 2)}\n`);
-  expect(actual).toEqual(JSON.parse(readFileSync(file, "utf8")));
+  if (process.env["COPPICE_UPDATE_GOLDEN"] === "1")
+    writeFileSync(fileOf(name), `${JSON.stringify(actual, undefined, 2)}\n`);
+  expect(actual).toEqual(readGolden(name));
+}
+
+export function readGolden(name: string): Golden {
+  return JSON.parse(readFileSync(fileOf(name), "utf8")) as Golden;
+}
+
+function fileOf(name: string): URL {
+  return new URL(`golden/${name}.json`, import.meta.url);
 }
 
 export function toHex(bytes: Uint8Array): string {

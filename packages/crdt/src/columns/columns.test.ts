@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Writer } from "../codec.ts";
-import { expectGolden, toHex } from "../golden.test-support.ts";
+import { expectGolden, readGolden, toHex } from "../golden.test-support.ts";
 import { type AnyCrdtType, builtinTypes, list, lwwMap, mvRegister, orLog, pnCounter, struct } from "../index.ts";
 import { encodeState } from "../kernel/state-codec.ts";
 import { actorPrefix } from "../kernel/unique-id.ts";
@@ -111,7 +111,10 @@ test("steps give the same bytes, of the state as it was at their start", () => {
 });
 
 test("columns keep their bytes", () => {
-  const body = cards.encode(board(20).replica.state);
+  // The positions that a writer chooses are no part of the format, so the state comes from the recorded bytes.
+  const state = cards.decode(Buffer.from(readGolden("list-columns")["state"] as string, "hex"));
+  expect(cards.value(state)).toEqual(board(20).replica.value());
+  const body = cards.encode(state);
   expect(body[0]).toBe(2);
   expectGolden("list-columns", { state: toHex(body) });
 });

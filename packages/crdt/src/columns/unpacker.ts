@@ -2,7 +2,7 @@
 import { CLOCK_STEPS_PER_MS } from "../clock.ts";
 import { malformed } from "../codec.ts";
 import { formatId } from "../kernel/unique-id.ts";
-import { ANCHOR, MOVED, SPAN_LENGTH_MAX, positionIn } from "../list/list-format.ts";
+import { ANCHOR, MOVED, SPAN_LENGTH, positionIn } from "../list/list-format.ts";
 import { writeValue } from "../value.ts";
 import { ColumnReader } from "./column.ts";
 import {
@@ -110,7 +110,7 @@ export class Unpacker extends Transcoder<ColumnReader> {
   #position(field: number, isElement: boolean): string {
     const span = this.#span(field);
     const number = span.number + this.column(field + POSITION_FIELD.number).int();
-    if (number < 0 || number >= SPAN_LENGTH_MAX) throw malformed("a position is outside its span");
+    if (number < 0 || number >= SPAN_LENGTH) throw malformed("a position is outside its span");
     if (isElement) span.number = number;
     return positionIn(span.id, number);
   }

@@ -19,7 +19,8 @@ export interface Source {
 
 /** Kept results are found by the identity of their derivation, so create one once for each type. */
 export interface Derivation<From extends Source, Held> {
-  build(source: From): Held;
+  /** Reads the whole source. It may reuse the parts of `former` that consist of the very objects that it has read. */
+  build(source: From, former?: Held): Held;
   /**
    * Returns the result after changes, or `undefined` to have it built again, which is also the effect of leaving this out. It may
    * change `held`, but nothing that a reader got.
@@ -74,8 +75,9 @@ function renew<From extends Source, Held>(
   try {
     kept.changed = undefined;
     const isUpdatable = changed !== undefined && isIntact && (kept.loans?.weight ?? 0) <= kept.loansWeightMax;
-    kept.held = isUpdatable ? derivation.update?.(kept.held as Held, source, changed) : undefined;
-    if (kept.held === undefined) build(kept, source, derivation);
+    const updated = isUpdatable ? derivation.update?.(kept.held as Held, source, changed) : undefined;
+    if (updated === undefined) build(kept, source, derivation);
+    else kept.held = updated;
   } catch (error) {
     drop(source, kept);
     throw error;
@@ -92,7 +94,7 @@ function newKept(derivation: object): Kept {
 
 function build<From extends Source>(kept: Kept, source: From, derivation: Derivation<From, unknown>): void {
   kept.loans = undefined;
-  kept.held = derivation.build(source);
+  kept.held = derivation.build(source, kept.held);
   kept.loansWeightMax = 2 * ((kept as Kept).loans?.weight ?? 0) + LOAN_WEIGHT * (source.size + BACKLOG);
 }
 
@@ -131,7 +133,7 @@ export function isDeriving(): boolean {
  * them, each result that holds it is built again.
  */
 export function lend<Data>(data: Data): Data {
-  if (current !== undefined) (current.loans ??= new Loans()).addAll(data);
+  if (current !== undefined && typeof data === "object") (current.loans ??= new Loans()).addAll(data);
   return data;
 }
 

@@ -10,19 +10,21 @@ const LIGHT_WEIGHT = 64 * LOAN_WEIGHT;
 /** Counts the calls of setters on all lent dates. While it stands still, many dates need no comparison. */
 let dateWrites = 0;
 
-const COUNTING_SETTERS: PropertyDescriptorMap = /* @__PURE__ */ countingSetters();
+/** The prototype of lent dates. It inherits `constructor`, so they still equal other dates in strict comparisons. */
+const LENT_DATE: object = /* @__PURE__ */ countingPrototype();
 
-function countingSetters(): PropertyDescriptorMap {
-  const names = Object.getOwnPropertyNames(Date.prototype).filter((name) => name.startsWith("set"));
-  const counting = (name: string): PropertyDescriptor => ({
-    configurable: true,
-    writable: true,
-    value(this: Date, ...parts: number[]): unknown {
+function countingPrototype(): object {
+  const prototype = Object.create(Date.prototype) as object;
+  for (const name of Object.getOwnPropertyNames(Date.prototype)) {
+    if (!name.startsWith("set")) continue;
+    const setter = Reflect.get(Date.prototype, name) as (...parts: number[]) => number;
+    function value(this: Date, ...parts: number[]): number {
       dateWrites++;
-      return Reflect.apply(Reflect.get(Date.prototype, name) as () => number, this, parts);
-    },
-  });
-  return Object.fromEntries(names.map((name) => [name, counting(name)]));
+      return setter.apply(this, parts);
+    }
+    Object.defineProperty(prototype, name, { value, configurable: true, writable: true });
+  }
+  return prototype;
 }
 
 /** One date or byte array, and its fingerprint when it was handed out. */
@@ -42,7 +44,7 @@ export class Loans {
   /** Adds every date and byte array in plain data that was just copied. */
   addAll(data: unknown): void {
     if (typeof data !== "object" || data === null) return;
-    if (isDate(data)) this.#add(Object.defineProperties(data, COUNTING_SETTERS), 0);
+    if (isDate(data)) this.#add(Object.setPrototypeOf(data, LENT_DATE) as Date, 0);
     else if (isBytes(data)) this.#add(data, LOAN_WEIGHT + data.length);
     else for (const item of Object.values(data)) this.addAll(item);
   }

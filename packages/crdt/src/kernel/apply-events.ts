@@ -7,7 +7,7 @@ import { NO_NUMBERS, readKey, readNthKey } from "./delta-reader.ts";
 import { SHAPE_COUNTER, SHAPE_MAP, SHAPE_REGISTER, shapeOf } from "./kinds.ts";
 import { applyWrite, isAlone, readStored } from "./register.ts";
 import type { KernelState } from "./state.ts";
-import { type CounterStore, type MapStore, RegisterStore, type Stored } from "./store.ts";
+import { type CounterStore, type MapStore, RegisterStore, type Stored, markKey } from "./store.ts";
 
 /** What a write begins with that overwrites nothing of others. */
 const OVERWRITES_NOTHING = 1;
@@ -85,7 +85,7 @@ class UsualEvents {
     const first = map.children.get(key);
     if (first === undefined) map.put(key, new RegisterStore(kind, actor, events, value));
     else this.#overwrite(ensureChild(map, key, kind, first) as RegisterStore, actor, value);
-    map.index?.changed(key);
+    markKey(map, key);
     this.#touched?.add(key);
   }
 
@@ -99,6 +99,7 @@ class UsualEvents {
   #countIn(map: MapStore, key: string, kind: number): boolean {
     if (!this.#isIncrement(kind)) return false;
     applyIncrement(ensureChild(map, key, kind) as CounterStore, this.#own(), this.#events.seq, increment);
+    markKey(map, key);
     this.#touched?.add(key);
     return true;
   }

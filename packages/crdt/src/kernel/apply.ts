@@ -18,6 +18,7 @@ import {
   attach,
   createStore,
   inChain,
+  markKey,
   prune,
 } from "./store.ts";
 
@@ -93,9 +94,14 @@ export class Applying {
       const key = keys[index] as string;
       const kind = kinds[index] as number;
       const detail = details[index];
-      if (kind < 0) this.#atRoot(path, key, values[index], detail ?? PLAIN);
-      else if (detail === undefined || detail.code === WRITE) this.#write(path, key, kind, values[index], detail);
-      else this.#toChild(ensureChild(this.#map(path), key, kind), values[index], detail);
+      if (kind < 0) {
+        this.#atRoot(path, key, values[index], detail ?? PLAIN);
+        continue;
+      }
+      const map = this.#map(path);
+      if (detail === undefined || detail.code === WRITE) this.#write(map, key, kind, values[index], detail);
+      else this.#toChild(ensureChild(map, key, kind), values[index], detail);
+      markKey(map, key);
     }
   }
 
@@ -124,9 +130,7 @@ export class Applying {
     insertEntry(log, this.#state.actors, { actor: this.#own, seq, time, value });
   }
 
-  #write(path: Path, key: string, kind: number, value: Stored, details: Details | undefined): void {
-    const map = this.#map(path);
-    map.index?.changed(key);
+  #write(map: MapStore, key: string, kind: number, value: Stored, details: Details | undefined): void {
     const first = map.children.get(key);
     if (first === undefined) {
       map.put(key, new RegisterStore(kind, this.#own, this.#at, value));

@@ -3,7 +3,7 @@ import type { Transaction } from "../type.ts";
 import type { Cursor } from "./cursor.ts";
 import { COUNTER_ADD, COUNTER_FIRST } from "./delta.ts";
 import { isSigned } from "./kinds.ts";
-import { type CounterRow, type CounterStore, type MapStore, NO_ACTOR, type Store, isLiveRow } from "./store.ts";
+import { type CounterRow, type CounterStore, NO_ACTOR, type Store, isLiveRow } from "./store.ts";
 import { openRow, rowValue, tallies, tallyOf } from "./tally.ts";
 
 /** The row of an actor. Change a row only through this, and before the next call; see `tally.ts`. */
@@ -191,8 +191,7 @@ export function addToCounter(cursor: Cursor, amount: number): void {
     const counter = found ?? (cursor.ensure(transaction) as CounterStore);
     beginRun(counter, row, own, amount, transaction);
   }
-  cursor.open.endOperation(delta, cursor.parent?.find() as MapStore | undefined);
-  cursor.touch(transaction);
+  cursor.end(transaction);
 }
 
 /** Writes an amount or a total of a counter of `kind`. */
@@ -258,7 +257,6 @@ export function lowerOwn(at: Cursor, row: CounterRow, amount: number): void {
   delta.byte(COUNTER_FIRST);
   writeAmount(delta, at.kind, left);
   beginRun(at.find() as CounterStore, row, row.actor, left, transaction);
-  at.open.endOperation(delta, at.parent?.find() as MapStore | undefined);
-  at.touch(transaction);
+  at.end(transaction);
   at.recorder?.counted(at, -amount, true);
 }

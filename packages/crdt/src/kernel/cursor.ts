@@ -2,7 +2,6 @@ import { type Writer, utf8Of } from "../codec.ts";
 import { CrdtError } from "../error.ts";
 import type { Transaction } from "../type.ts";
 import { OP_CHILD, OP_SAME } from "./delta.ts";
-import { KIND_BODY } from "./kinds.ts";
 import { type OpenDelta, openDelta } from "./open-delta.ts";
 import type { Recorder } from "./recorder.ts";
 import type { KernelState } from "./state.ts";
@@ -15,6 +14,7 @@ import {
   createStore,
   detach,
   inChain,
+  markKey,
 } from "./store.ts";
 
 /** Throws if a write at or below a cursor is not allowed. */
@@ -107,6 +107,14 @@ export class Cursor {
     this.guard?.(this);
   }
 
+  /** Ends an operation that has changed the register, counter or log here. */
+  end(transaction: Transaction): void {
+    const map = this.parent?.find() as MapStore | undefined;
+    if (map !== undefined) noteChange(transaction, map, this.key);
+    this.open.endOperation(transaction.delta, map);
+    this.touch(transaction);
+  }
+
   /** Notes the top-level key under which something changed. */
   touch(transaction: Transaction): void {
     if (transaction.touched === undefined || this.parent === undefined) return;
@@ -145,15 +153,10 @@ export class Cursor {
   }
 }
 
-/** Tells the index of a map of an own change; on a rollback again, also one that was built in between. */
+/** Marks a key that an own operation has changed. A rollback marks it again, because it may have been read in between. */
 export function noteChange(transaction: Transaction, map: MapStore, key: string): void {
-  if (map.kind !== KIND_BODY) return;
-  tellIndex(map, key);
-  transaction.onRollback(tellIndex, map, key);
-}
-
-function tellIndex(map: MapStore, key: string): void {
-  map.index?.changed(key);
+  markKey(map, key);
+  transaction.onRollback(markKey, map, key);
 }
 
 function writeStep(delta: Writer, kind: number, key: string): void {

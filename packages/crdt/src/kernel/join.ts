@@ -1,3 +1,4 @@
+import { markChanged } from "../derived/derived.ts";
 import type { VersionVector } from "../vector.ts";
 import { findRow } from "./counter.ts";
 import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER } from "./kinds.ts";
@@ -59,7 +60,7 @@ function takeOver(
   { children, irregular, childKind }: MapStore,
   touched: Set<string> | undefined,
 ): void {
-  Object.assign(ours, { children, irregular, childKind, index: undefined });
+  Object.assign(ours, { children, irregular, childKind, kept: undefined });
   for (const first of children.values()) {
     for (let child: Store | undefined = first; child !== undefined; child = child.sibling) {
       if (child.shape === SHAPE_MAP) child.parent = ours;
@@ -89,20 +90,23 @@ class Join {
 
   /** Joins the children of two maps; of theirs only those are left that were new. */
   maps(ours: MapStore, theirs: MapStore | undefined, scope: Scope | undefined, touched?: Set<string>): void {
-    ours.index = undefined;
     // A copy: a child that is attached again stands at the end.
     const keys = scope === undefined ? [...ours.children.keys()] : keysIn(ours, scope);
     for (const key of keys) {
-      this.#changed = touched === undefined && this.#changed;
-      this.#chain(ours, key, theirs?.children.get(key), scope?.keys.get(key));
+      this.#key(ours, key, theirs?.children.get(key), scope?.keys.get(key), touched);
       theirs?.children.delete(key);
-      if (this.#changed) touched?.add(key);
     }
-    for (const [key, first] of theirs?.children ?? []) {
-      this.#changed = touched === undefined && this.#changed;
-      this.#chain(ours, key, first, undefined);
-      if (this.#changed) touched?.add(key);
-    }
+    for (const [key, first] of theirs?.children ?? []) this.#key(ours, key, first, undefined, touched);
+  }
+
+  #key(map: MapStore, key: string, theirs: Store | undefined, scope: Scope | undefined, touched?: Set<string>): void {
+    const hasChangedBefore = this.#changed;
+    this.#changed = false;
+    this.#chain(map, key, theirs, scope);
+    if (this.#changed) touched?.add(key);
+    // A key with only cancelled rows goes without a change that readers see.
+    if (map.kept !== undefined && (this.#changed || !map.children.has(key))) markChanged(map, key);
+    this.#changed ||= hasChangedBefore;
   }
 
   #chain(map: MapStore, key: string, theirs: Store | undefined, scope: Scope | undefined): void {

@@ -1,8 +1,9 @@
+import { firstIndex } from "../first-index.ts";
 import type { Cursor } from "./cursor.ts";
 import { LOG_APPEND } from "./delta.ts";
 import { UNDONE } from "./recorder.ts";
 import { writeGiven } from "./register.ts";
-import type { ActorTable, LogEntry, LogStore, MapStore, RegisterDot } from "./store.ts";
+import type { ActorTable, LogEntry, LogStore, RegisterDot } from "./store.ts";
 
 /** Whether `a` stands before `b`: by time, actor, seq and index. */
 function isBefore(actors: ActorTable, a: LogEntry, b: LogEntry): boolean {
@@ -20,8 +21,10 @@ export function sortEntries(actors: ActorTable, entries: LogEntry[]): LogEntry[]
 export function insertEntry(log: LogStore, actors: ActorTable, { actor, seq, time, value }: RegisterDot): LogEntry {
   const { entries } = log;
   const probe = { actor, seq, time, index: Number.MAX_SAFE_INTEGER, value: undefined };
-  let at = entries.length;
-  while (at > 0 && isBefore(actors, probe, entries[at - 1] as LogEntry)) at--;
+  const isLast = entries.length === 0 || !isBefore(actors, probe, entries.at(-1) as LogEntry);
+  const at = isLast
+    ? entries.length
+    : firstIndex(entries.length, (index) => isBefore(actors, probe, entries[index] as LogEntry));
   const last = entries[at - 1];
   const index = last !== undefined && last.actor === actor && last.seq === seq ? last.index + 1 : 0;
   const entry = { actor, seq, time, index, value };
@@ -84,7 +87,6 @@ export function appendToLog(cursor: Cursor, value: unknown): void {
     visible.delete(log.entries);
     log.entries.splice(log.entries.lastIndexOf(entry), 1);
   });
-  cursor.open.endOperation(delta, cursor.parent?.find() as MapStore | undefined);
-  cursor.touch(transaction);
+  cursor.end(transaction);
   if (!isHiding(entry)) cursor.recorder?.appended(cursor, stored);
 }

@@ -1,9 +1,14 @@
 import type { Cursor } from "./cursor.ts";
+import { ABSENT, keyCounter, recordReader } from "./kept-reads.ts";
 import { type MapStore, type Store, inChain, isAlive, isChainAlive } from "./store.ts";
 
 /** The child of `kind` under `key`, when it is alive. */
 export function liveChild(map: MapStore | undefined, key: string, kind: number): Store | undefined {
-  const store = inChain(map?.children.get(key), kind);
+  return liveIn(map?.children.get(key), kind);
+}
+
+function liveIn(first: Store | undefined, kind: number): Store | undefined {
+  const store = inChain(first, kind);
   return store !== undefined && isAlive(store) ? store : undefined;
 }
 
@@ -11,18 +16,30 @@ export function liveChild(map: MapStore | undefined, key: string, kind: number):
 export function* liveChildren(map: MapStore | undefined, kind: number): Generator<[string, Store], void, undefined> {
   if (map === undefined) return;
   for (const [key, first] of map.children) {
-    const store = inChain(first, kind);
-    if (store !== undefined && isAlive(store)) yield [key, store];
+    const store = liveIn(first, kind);
+    if (store !== undefined) yield [key, store];
   }
 }
+
+/** By kind. */
+const counters: ((map: MapStore) => number)[] = [];
 
 /** How many live children of `kind` a map has: counted only where there may be others, or some that are not alive. */
 export function countChildren(map: MapStore | undefined, kind: number): number {
   if (map === undefined) return 0;
-  if (!map.irregular && map.childKind === kind) return map.children.size;
-  let count = 0;
-  for (const _ of liveChildren(map, kind)) count++;
-  return count;
+  if (!map.irregular && map.childKind === kind) return map.size;
+  return (counters[kind] ??= keyCounter((first) => liveIn(first, kind) !== undefined))(map);
+}
+
+/** Returns a function that reads a map as the record of its live children of `kind`. */
+export function childrenReader<Item>(
+  kind: number,
+  read: (child: Store) => Item,
+): (store: Store | undefined) => { readonly [key: string]: Item } {
+  return recordReader((map, key) => {
+    const child = liveChild(map, key, kind);
+    return child === undefined ? ABSENT : read(child);
+  });
 }
 
 /** The live keys of a map, whatever stands there. */
@@ -34,11 +51,4 @@ export function* liveKeys(map: MapStore | undefined): Generator<string, void, un
 /** The map at a cursor. */
 export function mapAt(cursor: Cursor): MapStore | undefined {
   return cursor.find() as MapStore | undefined;
-}
-
-/** A frozen object without a prototype: `__proto__` is a key like any other, and JSON works. */
-export function freezeRecord<Item>(entries: Iterable<readonly [string, Item]>): { readonly [key: string]: Item } {
-  const record: Record<string, Item> = Object.create(null) as Record<string, Item>;
-  for (const [key, item] of entries) record[key] = item;
-  return Object.freeze(record);
 }

@@ -2,7 +2,7 @@
 // so every node applies them; only undo, loads and rebases make them.
 import type { Actor } from "../actor.ts";
 import type { KernelState } from "./state.ts";
-import { type Cursor, noteChange } from "./cursor.ts";
+import type { Cursor } from "./cursor.ts";
 import { keepForRollback, liveDots, setDots, writeGiven, writeRegister } from "./register.ts";
 import { removeKey, writeRemoval } from "./removal.ts";
 import { type MapStore, type RegisterDot, type RegisterStore, isAlive } from "./store.ts";
@@ -80,11 +80,8 @@ function replaceDots(at: Cursor, dots: readonly RegisterDot[]): void {
   const transaction = at.begin();
   const register = at.find() as RegisterStore;
   const before = dotsAt(at);
-  const map = mapAbove(at);
   keepForRollback(register, transaction);
   setDots(register, at.state.actors, dots);
-  if (map !== undefined) noteChange(transaction, map, at.key);
-  at.open.endOperation(transaction.delta, map);
-  at.touch(transaction);
+  at.end(transaction);
   at.recorder?.wrote(at, before);
 }

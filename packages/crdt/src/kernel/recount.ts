@@ -7,7 +7,7 @@ import { cancelRow, findRow } from "./counter.ts";
 import { COUNTER_ADD } from "./delta.ts";
 import { DeltaReader, Operations, type Path } from "./delta-reader.ts";
 import { KernelState } from "./state.ts";
-import { type CounterStore, type MapStore, NO_ACTOR, inChain } from "./store.ts";
+import { type CounterStore, type MapStore, NO_ACTOR, inChain, markKey } from "./store.ts";
 
 /**
  * Call after a join. The other replica may have collected a row that was continued here, before its removal was known.
@@ -35,7 +35,9 @@ export function recountRows(
       const map = findMap(root as MapStore, operations.paths[index] as Path);
       const counter = inChain(map?.children.get(operations.keys[index] as string), operations.kinds[index] as number);
       const row = counter && findRow(counter as CounterStore, actors.intern(event.actor));
-      if (row && rows.delete(row)) cancelRow(row, details.start, event.seq - 1, details.before, NO_ACTOR, 0);
+      if (!row || !rows.delete(row)) continue;
+      cancelRow(row, details.start, event.seq - 1, details.before, NO_ACTOR, 0);
+      markKey(map as MapStore, operations.keys[index] as string);
     }
   }
   return rows.size === 0;

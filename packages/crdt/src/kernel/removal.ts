@@ -16,6 +16,7 @@ import {
   isChainAlive,
   isLiveRow,
   markIrregular,
+  markKey,
   prune,
 } from "./store.ts";
 
@@ -146,7 +147,6 @@ export function removeKey(cursor: Cursor, key: string): boolean {
   const cancels = observe(first, vector) ? observeRows(first) : NOTHING;
   writeRemoval(cursor, delta, key, vector, own);
   writeCancels(cursor, delta, cancels, own);
-  noteChange(transaction, map, key);
   cursor.recorder?.removed(cursor, key, first);
   const { children } = map;
   transaction.onRollback(() => reattach(map, key, first));
@@ -154,6 +154,7 @@ export function removeKey(cursor: Cursor, key: string): boolean {
   if (remains === undefined) children.delete(key);
   else children.set(key, remains);
   if (remains !== undefined) markIrregular(map);
+  markKey(map, key);
   prune(map);
   cursor.open.endOperation(delta, map);
   cursor.child(key, 0).touch(transaction);
@@ -188,10 +189,10 @@ export function clearMap(cursor: Cursor): boolean {
   });
   map.children = new Map();
   for (const [key, first] of before) {
-    noteChange(transaction, map, key);
     cursor.recorder?.removed(cursor, key, first);
     const remains = tombstones(first, map, { actor: own, seq: transaction.seq });
     if (remains !== undefined) map.children.set(key, remains);
+    noteChange(transaction, map, key);
   }
   if (map.children.size > 0) markIrregular(map);
   prune(map);
@@ -224,6 +225,7 @@ export function repeatRemoval(cursor: Cursor, transaction: Transaction, key?: st
 /** Puts a chain back under its key, and its map back where it was taken off because it had become empty. */
 export function reattach(map: MapStore, key: string, first: Store): void {
   map.children.set(key, first);
+  markKey(map, key);
   reattachMap(map);
 }
 
@@ -282,7 +284,6 @@ export function applyRemoval(
 ): void {
   const first = map.children.get(key);
   if (first === undefined) return;
-  map.index?.changed(key);
   let remains: Store | undefined;
   let dead = false;
   for (let store: Store | undefined = first; store !== undefined;) {
@@ -300,6 +301,7 @@ export function applyRemoval(
   if (remains === undefined) map.children.delete(key);
   else if (remains !== first) map.children.set(key, remains);
   if (dead) markIrregular(map);
+  markKey(map, key);
 }
 
 /** Returns whether something is left of the store: alive, or tombstones. */

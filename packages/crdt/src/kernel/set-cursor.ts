@@ -1,8 +1,11 @@
+import { type Derivation, derive, lend } from "../derived/derived.ts";
+import { firstIndex } from "../first-index.ts";
 import type { Value } from "../value.ts";
 import type { Cursor } from "./cursor.ts";
 import { elementKey, showElement } from "./element.ts";
+import { type KeyedItems, NO_ITEMS, type PlacedItem, keyCounter, patchedItems } from "./kept-reads.ts";
 import { KIND_DWFLAG } from "./kinds.ts";
-import { liveChildren, mapAt } from "./map-view.ts";
+import { countChildren, liveChildren, mapAt } from "./map-view.ts";
 import { isEveryTrue } from "./register.ts";
 import { type MapStore, NO_ACTOR, type RegisterStore, type Store, inChain } from "./store.ts";
 
@@ -26,9 +29,8 @@ export class SetCursor<T> implements SetView<T> {
   }
 
   get size(): number {
-    let count = 0;
-    for (const _ of members(mapAt(this.cursor), this.#child)) count++;
-    return count;
+    const map = mapAt(this.cursor);
+    return map !== undefined && this.#child === KIND_DWFLAG ? countFlagged(map) : countChildren(map, this.#child);
   }
 
   has(element: T): boolean {
@@ -58,14 +60,40 @@ function* members(map: MapStore | undefined, child: number): Generator<Value, vo
   }
 }
 
+const countFlagged = /* @__PURE__ */ keyCounter((first) => hasMember(first, KIND_DWFLAG));
+
+function hasMember(first: Store | undefined, child: number): boolean {
+  const register = inChain(first, child) as RegisterStore | undefined;
+  return register?.actor !== NO_ACTOR && isMember(register, child);
+}
+
+function elementsOf(child: number): Derivation<MapStore, KeyedItems<Value>> {
+  const read = (key: string): Value => lend(showElement(key));
+  return {
+    build({ children }) {
+      const keys = [...children.keys()].filter((key) => hasMember(children.get(key), child)).sort();
+      return { keys, items: Object.freeze(keys.map(read)) };
+    },
+    update(former, { children }, changed) {
+      const { keys } = former;
+      const [removed, placed]: [number[], PlacedItem<Value>[]] = [[], []];
+      for (const key of [...new Set(changed)].sort()) {
+        const at = firstIndex(keys.length, (index) => (keys[index] as string) >= key);
+        const wasThere = keys[at] === key;
+        if (wasThere === hasMember(children.get(key), child)) continue;
+        if (wasThere) removed.push(at);
+        else placed.push({ index: at - removed.length + placed.length, key, item: read(key) });
+      }
+      return patchedItems(former, removed, placed);
+    },
+  };
+}
+
+/** By the kind of the registers. */
+const derivations: Derivation<MapStore, KeyedItems<Value>>[] = [];
+
 /** The elements of a set, frozen: in the order of their keys, the same on every replica. */
 export function readSet(store: Store | undefined, child: number): readonly Value[] {
-  const map = store as MapStore | undefined;
-  const keys = [...liveChildren(map, child)].filter(([, register]) => isMember(register as RegisterStore, child));
-  return Object.freeze(
-    keys
-      .map(([key]) => key)
-      .sort()
-      .map(showElement),
-  );
+  if (store === undefined) return NO_ITEMS;
+  return derive(store as MapStore, (derivations[child] ??= elementsOf(child))).items;
 }

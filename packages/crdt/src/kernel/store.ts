@@ -1,6 +1,8 @@
 // How the state of a kernel type is held in memory: registers, counters, logs and maps.
 import { type Actor, soleActor } from "../actor.ts";
+import { type Kept, type Source, markChanged } from "../derived/derived.ts";
 import type { Value } from "../value.ts";
+import { keyCounter } from "./kept-reads.ts";
 import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER, shapeOf } from "./kinds.ts";
 
 /** Levels of maps in maps, at most. */
@@ -13,14 +15,19 @@ export const KEY_BYTES_MAX = 1024;
 export const NO_ACTOR = -1;
 
 /**
- * A value that could be changed from outside, because it holds a `Date` or a `Uint8Array`: kept as its bytes, and read
- * afresh each time.
+ * A value that could be changed from outside, because it holds a `Date` or a `Uint8Array`: kept as its bytes. Readers get a
+ * decoded copy.
  */
-export class Sealed {
+export class Sealed implements Source {
   declare readonly bytes: Uint8Array;
+  kept: Kept | undefined = undefined;
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
+  }
+
+  get size(): number {
+    return 0;
   }
 }
 
@@ -168,15 +175,20 @@ export interface LogEntry extends RegisterDot {
 }
 
 /** A log: entries ordered by time, actor, seq and index. */
-export class LogStore {
+export class LogStore implements Source {
   declare readonly kind: number;
   sibling: Store | undefined = undefined;
   entries: LogEntry[] = [];
   /** Whether there may be entries that hide others; see `UNDONE`. */
   hasUndone = false;
+  kept: Kept | undefined = undefined;
 
   constructor(kind: number) {
     this.kind = kind;
+  }
+
+  get size(): number {
+    return this.entries.length;
   }
 
   get shape(): typeof SHAPE_LOG {
@@ -187,14 +199,8 @@ export class LogStore {
 const NO_KIND = -1;
 const MIXED_KINDS = -2;
 
-/** Something derived from the registers of a map, such as the order of a list. It may be dropped at any time. */
-export interface MapIndex {
-  /** The register under `key` may have been written or removed. */
-  changed(key: string): void;
-}
-
-/** A map: under each key a chain of children, one of each kind. */
-export class MapStore {
+/** A map: under each key a chain of children, one of each kind. Each change of a state that may be read calls {@link markKey}. */
+export class MapStore implements Source {
   declare readonly kind: number;
   sibling: Store | undefined = undefined;
   /** Where this map is attached, so that it can be taken off when it becomes empty. */
@@ -205,8 +211,7 @@ export class MapStore {
   irregular = false;
   /** The kind of all children; `NO_KIND` before the first, `MIXED_KINDS` once there have been several. */
   childKind: number = NO_KIND;
-  /** Only of a map of `KIND_BODY`. */
-  index: MapIndex | undefined = undefined;
+  kept: Kept | undefined = undefined;
 
   constructor(kind: number, parent: MapStore | undefined, key: string) {
     this.kind = kind;
@@ -218,6 +223,10 @@ export class MapStore {
     return SHAPE_MAP;
   }
 
+  get size(): number {
+    return this.children.size;
+  }
+
   /** Puts the first child under a key. */
   put(key: string, child: Store): void {
     this.noteKind(child.kind);
@@ -227,6 +236,13 @@ export class MapStore {
   /** Takes note of what kind a new child is of. */
   noteKind(kind: number): void {
     if (this.childKind !== kind) this.childKind = this.childKind === NO_KIND ? kind : MIXED_KINDS;
+  }
+}
+
+/** Tells what readers have derived from a map, and from all above it, that something under `key` has changed. */
+export function markKey(map: MapStore, key: string): void {
+  for (let at: MapStore | undefined = map, under = key; at !== undefined; under = at.key, at = at.parent) {
+    if (at.kept !== undefined) markChanged(at, under);
   }
 }
 
@@ -248,10 +264,15 @@ export class ActorTable {
     return this.#names;
   }
 
+  /** The index of an actor, or `NO_ACTOR`. */
+  indexOf(actor: Actor): number {
+    if (this.#names.length > NAMES_SEARCHED_MAX) this.#indexes ??= new Map(this.#names.map((name, at) => [name, at]));
+    return this.#indexes === undefined ? this.#names.indexOf(actor) : (this.#indexes.get(actor) ?? NO_ACTOR);
+  }
+
   intern(actor: Actor): number {
     if (this.#names[0] === actor) return 0;
-    if (this.#names.length > NAMES_SEARCHED_MAX) this.#indexes ??= new Map(this.#names.map((name, at) => [name, at]));
-    const known = this.#indexes === undefined ? this.#names.indexOf(actor) : (this.#indexes.get(actor) ?? -1);
+    const known = this.indexOf(actor);
     if (known >= 0) return known;
     const index = this.#names.length;
     // `concat` allocates the exact length; `push` and spread reserve room for sixteen more.
@@ -286,6 +307,11 @@ export function createStore(kind: number, parent: MapStore | undefined, key: str
   }
 }
 
+/** A larger map may begin with many removed counters, so a search for a live child could take long. */
+const CHILDREN_SEARCHED_MAX = 64;
+
+const countLiveKeys = /* @__PURE__ */ keyCounter(isChainAlive);
+
 /** Whether a reader sees something of this store. */
 export function isAlive(store: Store): boolean {
   switch (store.shape) {
@@ -297,6 +323,7 @@ export function isAlive(store: Store): boolean {
       return store.entries.length > 0;
     case SHAPE_MAP:
       if (!store.irregular) return store.children.size > 0;
+      if (store.size > CHILDREN_SEARCHED_MAX) return countLiveKeys(store) > 0;
       for (const child of store.children.values()) if (isChainAlive(child)) return true;
       return false;
   }
@@ -352,6 +379,7 @@ export function detach(map: MapStore, key: string, store: Store): void {
     if (at !== undefined) at.sibling = store.sibling;
   }
   store.sibling = undefined;
+  markKey(map, key);
   prune(map);
 }
 

@@ -26,14 +26,34 @@ export class Branch implements Counted {
 /** Items of count 1 are `Item`s. Branches are not merged: one goes when it is empty. */
 export class CountedTree<Item extends Counted> {
   #root: Branch;
+  readonly #end: Counted;
 
   /** @param end a marker that stays behind all items */
   constructor(end: Counted) {
     this.#root = new Branch([end]);
+    this.#end = end;
   }
 
   get length(): number {
     return this.#root.count;
+  }
+
+  /** The item at an index. */
+  at(index: number): Item | undefined {
+    if (index < 0 || index >= this.length) return undefined;
+    let [node, rest]: [Counted, number] = [this.#root, index];
+    while (node instanceof Branch) {
+      for (node of node.children) {
+        if (rest < node.count) break;
+        rest -= node.count;
+      }
+    }
+    return node as Item;
+  }
+
+  /** Inserts an item directly before the one at an index, or at the end. */
+  insertAt(index: number, item: Item): void {
+    this.insertBefore(this.at(index) ?? this.#end, item);
   }
 
   insertBefore(next: Counted, item: Counted): void {

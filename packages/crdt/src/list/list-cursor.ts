@@ -42,7 +42,7 @@ export interface ListMutator<Element, ElementMutator, Data = Element> extends Li
 
 /** How the elements of a list are stored under their ids. */
 export interface Elements<Element, ElementMutator, Data> {
-  read(body: MapStore, id: string): Element;
+  readonly read: (body: MapStore, id: string) => Element;
   /** Writes the register under the id last: data that is refused then leaves no element. */
   write(body: Cursor, id: string, data: Data): void;
   bind(body: Cursor, id: string): ElementMutator;
@@ -176,14 +176,4 @@ export class ListCursor<Element, ElementMutator, Data> implements ListMutator<El
 function checkInteger(number: unknown, what: string): void {
   if (Number.isInteger(number)) return;
   throw new TypeError(`${what} must be an integer, not ${typeof number === "number" ? number : typeof number}`);
-}
-
-/** The value of a list. */
-export function readList<Element>(
-  body: MapStore | undefined,
-  elements: Elements<Element, unknown, never>,
-): readonly Element[] {
-  if (body === undefined) return Object.freeze([]);
-  const ids = ListOrder.of(body).ids(0, Infinity);
-  return Object.freeze(ids.map((id) => elements.read(body, id)));
 }

@@ -10,8 +10,11 @@
  * | `@` id      | the position to which the element was moved                                                     |
  * | `^` span    | the span's anchor: `<` (before) or `>` (after), and a position. Without one it is at the top    |
  *
- * A *span* is up to 4 096 consecutive positions that one actor hands out. A position is the span's id and two digits.
+ * A *span* has 4 096 consecutive positions, which one actor hands out. A position is the span's id and two digits.
  * Spans with one anchor stand in the order of their ids. Anything else in the body is ignored.
+ *
+ * A writer uses the lower half of a span from its first position on, or the upper half from its last position down. Readers need
+ * not know that.
  */
 import { KIND_BODY } from "../kernel/kinds.ts";
 import { liveChild } from "../kernel/map-view.ts";
@@ -24,12 +27,18 @@ export const MOVED = "@";
 export const ANCHOR = "^";
 export const BEFORE = "<";
 export const AFTER = ">";
-export const SPAN_LENGTH_MAX = 4096;
+export const SPAN_LENGTH = 4096;
+export const RUN_LENGTH_MAX: number = SPAN_LENGTH / 2;
 
 const POSITION = /^[-\w][-.\w]{0,40}[-\w]{2}$/;
 
 export function isListPosition(text: unknown): text is string {
   return typeof text === "string" && POSITION.test(text);
+}
+
+/** The id of the element that a key of the body may concern. Undefined for an anchor. */
+export function elementOfKey(key: string): string | undefined {
+  return key.startsWith(ANCHOR) ? undefined : key.startsWith(MOVED) ? key.slice(1) : key;
 }
 
 export function positionIn(span: string, number: number): string {

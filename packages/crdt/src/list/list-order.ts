@@ -2,20 +2,24 @@
  * The order of a list's elements: derived from its body when first needed, and then updated key by key.
  *
  * Positions form the tree of Weidner, Kleppmann: "The Art of the Fugue: Minimizing Interleaving in Collaborative Text
- * Editing", 2023, in which each position of a span is a right child of the one before. What one replica inserts into one
+ * Editing", 2023, in which each position of a span is a right child of the one before. In a span that is handed out
+ * *backwards*, each is a left child of the one behind it, so that insertions at the front of a list need no anchor each. What one replica inserts into one
  * gap is one subtree, so nothing concurrent comes between. The tree can be as deep as the list is long, so it is kept
  * flat, with a marker at each end of a span.
  */
 import type { Actor } from "../actor.ts";
+import { type Derivation, derive } from "../derived/derived.ts";
 import { KIND_LWW } from "../kernel/kinds.ts";
-import { type MapIndex, type MapStore, type RegisterStore, type Stored, inChain } from "../kernel/store.ts";
+import { type MapStore, type RegisterStore, type Stored, inChain } from "../kernel/store.ts";
 import { type Counted, CountedTree, insertAt } from "./counted-tree.ts";
 import {
   AFTER,
   ANCHOR,
   BEFORE,
   MOVED,
-  SPAN_LENGTH_MAX,
+  RUN_LENGTH_MAX,
+  SPAN_LENGTH,
+  elementOfKey,
   isListPosition,
   numberOf,
   positionIn,
@@ -40,32 +44,45 @@ interface Span extends Entry {
   /** Who may hand out more of its positions, and how many it has. Not stored: after a load, new spans begin. */
   owner: Actor | undefined;
   used: number;
+  isBackwards: boolean;
 }
-
-/** Changed keys that may wait beyond the size of the list, before the order is given up instead. */
-const BACKLOG_MAX = 1024;
 
 /** Up to so many, the entries of a span are copied at each insertion: an array that grows reserves room for sixteen more. */
 const FEW_ENTRIES = 8;
 
 function newSpan(id: string, offset: number, anchor?: string, outer?: Span): Span {
   const end = { count: 0, parent: undefined };
-  return { count: 0, parent: undefined, offset, id, anchor, entries: [], outer, end, owner: undefined, used: 0 };
+  return {
+    count: 0,
+    parent: undefined,
+    offset,
+    id,
+    anchor,
+    entries: [],
+    outer,
+    end,
+    owner: undefined,
+    used: 0,
+    isBackwards: false,
+  };
 }
 
-export class ListOrder implements MapIndex {
+export class ListOrder {
   readonly #body: MapStore;
   readonly #top = newSpan("", 0);
   readonly #tree = new CountedTree<Entry>(this.#top.end);
   readonly #spans = new Map<string, Span>();
   /** The positions of the elements that are not where they were inserted. */
   readonly #moved = new Map<string, string>();
-  readonly #changed: string[] = [];
+
+  static readonly #DERIVATION: Derivation<MapStore, ListOrder> = {
+    build: (body) => new ListOrder(body),
+    update: (order, _body, changed) => (order.#catchUp(changed) ? order : undefined),
+  };
 
   /** The order of a body as it is now. */
   static of(body: MapStore): ListOrder {
-    if (body.index instanceof ListOrder && body.index.#catchUp()) return body.index;
-    return (body.index = new ListOrder(body));
+    return derive(body, ListOrder.#DERIVATION);
   }
 
   private constructor(body: MapStore) {
@@ -93,35 +110,31 @@ export class ListOrder implements MapIndex {
    */
   newPosition(index: number, actor: Actor, createSpan: (anchor: string | undefined) => string): string {
     const previous = this.#positionAt(index - 1);
-    const span = previous === undefined ? this.#top : this.#span(spanOf(previous));
-    let anchor: string | undefined;
-    if (index < this.length && this.#tree.indexOf(span.end) > index) {
-      // The next element descends from the previous one.
-      anchor = BEFORE + (this.#positionAt(index) as string);
-    } else if (previous !== undefined) {
-      if (span.owner === actor && span.used < SPAN_LENGTH_MAX) return positionIn(spanOf(previous), span.used++);
-      anchor = AFTER + previous;
+    const hasDescendant = index < this.length && this.#tree.indexOf(this.#endOfDescendants(previous)) > index;
+    // The new position is a left child of the next element if that descends from the previous one, else a right child of this.
+    const beside = hasDescendant ? this.#positionAt(index) : previous;
+    let span = beside === undefined ? this.#top : this.#span(spanOf(beside));
+    const isAtEdge = span.owner === actor && (!hasDescendant || this.#tree.indexOf(span) === index);
+    if (!isAtEdge || span.isBackwards !== hasDescendant || span.used === RUN_LENGTH_MAX) {
+      // A second insertion in a row before the writer's own one is taken for the start of a run.
+      const isBackwards = isAtEdge && hasDescendant && (span.isBackwards || span.used === 1);
+      span = this.#span(createSpan(beside && (hasDescendant ? BEFORE : AFTER) + beside));
+      Object.assign(span, { owner: actor, used: 0, isBackwards });
     }
-    const id = createSpan(anchor);
-    const created = this.#span(id);
-    created.owner = actor;
-    created.used = 1;
-    return positionIn(id, 0);
+    return positionIn(span.id, span.isBackwards ? SPAN_LENGTH - ++span.used : span.used++);
   }
 
-  changed(key: string): void {
-    if (this.#changed.push(key) > this.length + BACKLOG_MAX) this.#body.index = undefined;
+  /** What follows the last descendant of a position, or of the top. */
+  #endOfDescendants(position: string | undefined): Counted {
+    if (position === undefined) return this.#top.end;
+    const [{ entries, end }, number] = [this.#span(spanOf(position)), numberOf(position)];
+    return (number < RUN_LENGTH_MAX ? undefined : entries[lowerBound(entries, 3 * number + 2, "")]) ?? end;
   }
 
   /** False where an anchor has come or gone under a span with content: then the order has to be built again. */
-  #catchUp(): boolean {
-    if (this.#changed.length === 0) return true;
-    for (const key of this.#changed) {
-      if (!key.startsWith(ANCHOR)) this.#update(key.startsWith(MOVED) ? key.slice(1) : key);
-    }
-    for (const key of this.#changed) if (key.startsWith(ANCHOR) && !this.#updateSpan(key.slice(1))) return false;
-    this.#changed.length = 0;
-    return true;
+  #catchUp(changed: readonly string[]): boolean {
+    for (const key of changed) this.#update(elementOfKey(key));
+    return changed.every((key) => !key.startsWith(ANCHOR) || this.#updateSpan(key.slice(1)));
   }
 
   /** Drops an empty span whose anchor has changed, as after a rollback; false for any other whose anchor has. */
@@ -140,7 +153,7 @@ export class ListOrder implements MapIndex {
   }
 
   /** Puts an element where the body says, or takes it out. */
-  #update(id: string): void {
+  #update(id: string | undefined): void {
     if (!isListPosition(id)) return;
     const former = this.#find(id);
     if (former !== undefined) {
@@ -205,7 +218,7 @@ export class ListOrder implements MapIndex {
   }
 
   #positionAt(index: number): string | undefined {
-    const id = this.#tree.range(index, index + 1)[0]?.id;
+    const id = this.#tree.at(index)?.id;
     return id === undefined ? undefined : (this.#moved.get(id) ?? id);
   }
 

@@ -98,8 +98,9 @@ describe("list", () => {
       }
       const gap = random.below(merged().length + 1);
       for (let typed = 0; typed < 5; typed++) {
-        a.mutate((items) => items.insert(gap + random.below(typed + 1), "a"));
-        b.mutate((items) => items.insert(gap + random.below(typed + 1), "b"));
+        const at = (): number => gap + (seed % 2 === 0 && random.chance(0.6) ? 0 : random.below(typed + 1));
+        a.mutate((items) => items.insert(at(), "a"));
+        b.mutate((items) => items.insert(at(), "b"));
         if (random.chance(0.1)) a.reload();
       }
       expect(
@@ -127,6 +128,15 @@ describe("list", () => {
       expect(bytesMax).toBeLessThan(64);
     },
   );
+
+  it("does not interleave runs at the front, and keeps no record of each insertion there", () => {
+    const { a, b, merged } = pair(names, (items) => items.push("x"));
+    for (let count = 0; count < 5000; count++) a.mutate((items) => items.insert(0, "a"));
+    for (let count = 0; count < 5; count++) b.mutate((items) => items.insert(0, "b"));
+    expect(merged().join("")).toMatch(/^(a{5000}b{5}|b{5}a{5000})x$/);
+    a.mutate((items) => items.delete(1, 5000));
+    expect(names.encode(a.state).length).toBeLessThan(400);
+  });
 
   it("has an element that two move once, under its id, with its changes", () => {
     const { a, b, merged } = pair(cards, (items) => items.push({ votes: 1 }, { votes: 2 }, { votes: 3 }));

@@ -1,7 +1,7 @@
 // Takes a load out of a row by an ordinary removal that observes nothing else. Every release applies it, and several
 // replicas may make the same one.
 import { amountMax } from "../kernel/counter.ts";
-import { type Cursor, noteChange } from "../kernel/cursor.ts";
+import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_MAP, SHAPE_COUNTER, isSigned } from "../kernel/kinds.ts";
 import { ownActor } from "../kernel/own-operations.ts";
 import { type CancelledRow, applyRemoval, reattach, writeCancels, writeRemoval } from "../kernel/removal.ts";
@@ -78,7 +78,6 @@ function removeUnder(at: Cursor, key: string, cancels: readonly Branch[], load: 
   const first = map.children.get(key) as Store;
   const copy = copyChain(first, map, (same) => same);
   transaction.onRollback(() => reattach(map, key, first));
-  noteChange(transaction, map, key);
   map.children.set(key, copy);
   applyRemoval(at.state.actors, map, key, { vector, cancels }, { actor, seq });
   prune(map);

@@ -7,14 +7,16 @@ import { gCounter } from "./g-counter.ts";
 import { gSet } from "./g-set.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import { type AnyNestableType, type NestableType, type Nesting, partOf } from "../kernel/kernel-type.ts";
+import { ABSENT, recordReader } from "../kernel/kept-reads.ts";
 import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
-import { freezeRecord, liveChild, liveKeys, mapAt } from "../kernel/map-view.ts";
+import { liveChild, liveKeys, mapAt } from "../kernel/map-view.ts";
 import { writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
-import { type MapStore, type Store, isAlive } from "../kernel/store.ts";
+import { type Store, isAlive, isChainAlive } from "../kernel/store.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
-import { type Elements, LIST_OPERATIONS, ListCursor, readList } from "../list/list-cursor.ts";
+import { type Elements, LIST_OPERATIONS, ListCursor } from "../list/list-cursor.ts";
 import { listBody } from "../list/list-format.ts";
+import { listReader } from "../list/list-value.ts";
 import { lwwMap } from "./lww-map.ts";
 import { lwwRegister } from "./lww-register.ts";
 import { mvRegister } from "./mv-register.ts";
@@ -108,10 +110,10 @@ function readChain(first: Store | undefined, exceptKind?: number): unknown {
   return store && nestingOf(store)?.read(store);
 }
 
-function readMap(store: Store | undefined): unknown {
-  const map = store as MapStore | undefined;
-  return freezeRecord([...liveKeys(map)].map((key) => [key, readChain(map?.children.get(key))] as const));
-}
+const readMap = recordReader((map, key) => {
+  const first = map?.children.get(key);
+  return isChainAlive(first) ? readChain(first) : ABSENT;
+});
 
 const dynamicMap: Nesting<unknown, DynamicMapMutator> = {
   kind: KIND_MAP,
@@ -151,6 +153,8 @@ const dynamicElements: Elements<unknown, unknown, unknown> = {
   bind: (body, id) => lwwRegister().nesting.bind(body.child(id, KIND_LWW)),
 };
 
+const readList = listReader(dynamicElements.read);
+
 class DynamicListCursor extends ListCursor<unknown, unknown, unknown> {
   override at(index: number, type?: AnyNestableType): unknown {
     if (type === undefined) return super.at(index);
@@ -165,7 +169,7 @@ const dynamicList: AnyNestableType = kernelType(
   {
     kind: KIND_MAP,
     bind: (cursor) => new DynamicListCursor(cursor, dynamicElements),
-    read: (store) => readList(listBody(store), dynamicElements),
+    read: (store) => readList(listBody(store)),
   },
   LIST_OPERATIONS,
   NESTED_RULES,

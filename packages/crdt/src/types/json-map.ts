@@ -1,13 +1,15 @@
 import type { Cursor } from "../kernel/cursor.ts";
 import { type NestableType, type Part, partOf } from "../kernel/kernel-type.ts";
+import { ABSENT, recordReader } from "../kernel/kept-reads.ts";
 import { KIND_BODY, KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
-import { freezeRecord, liveChild, liveKeys } from "../kernel/map-view.ts";
+import { liveChild, liveKeys } from "../kernel/map-view.ts";
 import { repeatChildRegister, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
 import { repeatRemovals } from "../kernel/repeat.ts";
-import { type MapStore, type RegisterStore, type Store, isAlive } from "../kernel/store.ts";
+import { type MapStore, type RegisterStore, type Store } from "../kernel/store.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
-import { type Elements, ListCursor, type ListMutator, type ListView, readList } from "../list/list-cursor.ts";
+import { type Elements, ListCursor, type ListMutator, type ListView } from "../list/list-cursor.ts";
+import { listReader } from "../list/list-value.ts";
 import { ANCHOR, MOVED, listBody } from "../list/list-format.ts";
 import { readRegister } from "./lww-register.ts";
 import type { Value } from "../value.ts";
@@ -234,6 +236,8 @@ const jsonElements: Elements<Value, JsonMapMutator, Value> = {
   },
 };
 
+const readList = listReader(jsonElements.read);
+
 /** Makes a list equal to `data`: the equal elements at both ends stay, and those between are changed by index. */
 function becomeList(cursor: Cursor, data: readonly Value[]): void {
   if (cursor.begin().unconfirmedFrom !== undefined) repeatValues(cursor);
@@ -270,7 +274,7 @@ function readAt(map: MapStore | undefined, key: string): Value | undefined {
   const inner = liveChild(map, key, KIND_MAP);
   if (inner === undefined) return readRegister(liveChild(map, key, KIND_LWW));
   const body = listBody(inner);
-  return body === undefined ? readMap(inner) : readList(body, jsonElements);
+  return body === undefined ? readMap(inner) : readList(body);
 }
 
 function partAt(map: MapStore | undefined, key: string): Part | undefined {
@@ -281,12 +285,10 @@ function partAt(map: MapStore | undefined, key: string): Part | undefined {
   return value === undefined ? undefined : { nesting: { read: () => value }, store: undefined };
 }
 
-function readMap(store: Store | undefined): JsonMapValue {
-  const map = store as MapStore | undefined;
-  if (map === undefined || !isAlive(map)) return freezeRecord([]);
-  const entries = [...liveKeys(map)].map((key) => [key, readAt(map, key)] as const);
-  return freezeRecord(entries.filter((entry): entry is readonly [string, Value] => entry[1] !== undefined));
-}
+const readMap: (store: Store | undefined) => JsonMapValue = recordReader((map, key) => {
+  const value = readAt(map, key);
+  return value === undefined ? ABSENT : value;
+});
 
 /**
  * JSON as a tree of maps. Concurrent changes to different keys merge at every level; for arrays and scalars, the last

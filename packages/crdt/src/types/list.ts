@@ -5,15 +5,9 @@ import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { writeChildRegister } from "../kernel/register.ts";
 import { inChain } from "../kernel/store.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
-import {
-  type Elements,
-  LIST_OPERATIONS,
-  ListCursor,
-  type ListMutator,
-  type ListView,
-  readList,
-} from "../list/list-cursor.ts";
+import { type Elements, LIST_OPERATIONS, ListCursor, type ListMutator, type ListView } from "../list/list-cursor.ts";
 import { listBody } from "../list/list-format.ts";
+import { listReader } from "../list/list-value.ts";
 import type { ValueOf } from "../type.ts";
 import type { Storable, Value } from "../value.ts";
 import { type LwwRegisterMutator, lwwRegister } from "./lww-register.ts";
@@ -70,12 +64,13 @@ export function list<Element extends AnyNestableType>(
 export function list(element: AnyNestableType = lwwRegister()): AnyNestableType {
   checkNestable(element, "what list holds");
   const elements = elementsOf(element);
+  const readList = listReader(elements.read);
   const type = kernelType(
     "list",
     {
       kind: KIND_MAP,
       bind: (cursor) => new ListCursor(cursor, elements, guardBody),
-      read: (store) => readList(listBody(store), elements),
+      read: (store) => readList(listBody(store)),
     },
     LIST_OPERATIONS,
     NESTED_RULES,

@@ -1,10 +1,9 @@
 import type { Cursor } from "../kernel/cursor.ts";
 import { type NestableType, partOf } from "../kernel/kernel-type.ts";
 import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
-import { countChildren, freezeRecord, liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
+import { childrenReader, countChildren, liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
 import { writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
-import type { MapStore, Store } from "../kernel/store.ts";
 import { readRegister } from "./lww-register.ts";
 import type { Storable, Value } from "../value.ts";
 import { kernelType } from "./on-kernel.ts";
@@ -80,10 +79,6 @@ class LwwMapCursor<T> implements LwwMapMutator<T> {
   }
 }
 
-function* readEntries(store: Store | undefined): Generator<readonly [string, unknown], void, undefined> {
-  for (const [key, child] of liveChildren(store as MapStore | undefined, KIND_LWW)) yield [key, readRegister(child)];
-}
-
 /** The value of an `lwwMap`: a frozen object without a prototype. */
 export type LwwMapValue<T> = { readonly [key: string]: T };
 
@@ -92,7 +87,7 @@ const dynamic: NestableType<LwwMapValue<unknown>, LwwMapMutator<unknown>, LwwMap
   {
     kind: KIND_MAP,
     bind: (cursor) => new LwwMapCursor(cursor),
-    read: (store) => freezeRecord(readEntries(store)),
+    read: childrenReader(KIND_LWW, readRegister),
     part: (map, key) => partOf({ read: readRegister }, liveChild(map, key, KIND_LWW)),
   },
   ["set", "get", "has", "delete", "clear"],

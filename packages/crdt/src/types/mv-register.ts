@@ -1,4 +1,5 @@
 import type { Cursor } from "../kernel/cursor.ts";
+import { NO_ITEMS } from "../kernel/kept-reads.ts";
 import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_MVREGISTER } from "../kernel/kinds.ts";
 import { UNDONE } from "../kernel/recorder.ts";
@@ -48,7 +49,7 @@ class MvRegisterCursor<T> implements MvRegisterMutator<T> {
 }
 
 function readValues(store: Store | undefined): readonly unknown[] {
-  if (store === undefined) return NONE;
+  if (store === undefined) return NO_ITEMS;
   return Object.freeze(valuesOf(liveDots(store as RegisterStore)));
 }
 
@@ -62,8 +63,6 @@ export function valuesOf(dots: readonly RegisterDot[]): unknown[] {
   }
   return values;
 }
-
-const NONE: readonly unknown[] = Object.freeze([]);
 
 const dynamic: NestableType<readonly unknown[], MvRegisterMutator<unknown>, MvRegisterView<unknown>> = kernelType(
   "mvregister",

@@ -1,5 +1,7 @@
 import { type HybridTime, unixMs } from "../clock.ts";
+import { type Derivation, derive, markChanged } from "../derived/derived.ts";
 import type { Cursor } from "../kernel/cursor.ts";
+import { NO_ITEMS } from "../kernel/kept-reads.ts";
 import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_ORLOG } from "../kernel/kinds.ts";
 import { appendToLog, visibleEntries } from "../kernel/log.ts";
@@ -77,8 +79,35 @@ class OrLogCursor<T> implements OrLogMutator<T> {
   }
 }
 
+interface LogValue {
+  readonly entries: LogEntry[];
+  values: readonly unknown[];
+}
+
+/** Only the entries from the first difference on are read again. Most changes are at the end. */
+function updated(held: LogValue, log: LogStore): LogValue {
+  const [entries, known] = [visibleEntries(log), held.entries];
+  let same = 0;
+  while (same < known.length && entries[same] === known[same]) same++;
+  if (same === entries.length && same === known.length) return held;
+  const added = entries.slice(same);
+  known.length = same;
+  for (const entry of added) known.push(entry);
+  const unchanged = same === held.values.length ? held.values : [...held.values].slice(0, same);
+  held.values = Object.freeze([...unchanged, ...added.map(({ value }) => reveal(value))]);
+  return held;
+}
+
+const LOG_VALUE: Derivation<LogStore, LogValue> = {
+  build: (log) => updated({ entries: [], values: NO_ITEMS }, log),
+  update: updated,
+};
+
 function readLog(store: Store | undefined): readonly unknown[] {
-  return Object.freeze(visibleEntries(store as LogStore | undefined).map((entry) => reveal(entry.value)));
+  if (store === undefined) return NO_ITEMS;
+  // A log has no keys that its writes could mark. Comparing the entries costs about as much as copying them.
+  markChanged(store as LogStore, "");
+  return derive(store as LogStore, LOG_VALUE).values;
 }
 
 const dynamic: NestableType<readonly unknown[], OrLogMutator<unknown>, OrLogView<unknown>> = kernelType(

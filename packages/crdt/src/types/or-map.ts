@@ -8,9 +8,8 @@ import {
   partOf,
 } from "../kernel/kernel-type.ts";
 import { KIND_MAP } from "../kernel/kinds.ts";
-import { countChildren, freezeRecord, liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
+import { childrenReader, countChildren, liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
-import type { MapStore, Store } from "../kernel/store.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
 import type { ValueOf } from "../type.ts";
 import { kernelType } from "./on-kernel.ts";
@@ -88,15 +87,6 @@ class OrMapCursor<ChildValue, ChildMutator> implements OrMapMutator<ChildValue, 
 /** The value of an `orMap`: a frozen object without a prototype. */
 export type OrMapValue<ChildValue> = { readonly [key: string]: ChildValue };
 
-function* readEntries<ChildValue>(
-  nesting: Nesting<ChildValue, unknown>,
-  store: Store | undefined,
-): Generator<readonly [string, ChildValue], void, undefined> {
-  for (const [key, child] of liveChildren(store as MapStore | undefined, nesting.kind)) {
-    yield [key, nesting.read(child)];
-  }
-}
-
 /**
  * Returns the type of a map whose values are CRDTs of the type `child`. A key exists while anything below it does. A
  * removal cancels exactly what the remover had seen, so a concurrent change survives with its key.
@@ -121,7 +111,7 @@ export function orMap<Child extends AnyNestableType>(
     {
       kind: KIND_MAP,
       bind: (cursor) => new OrMapCursor(cursor, nesting),
-      read: (store) => freezeRecord(readEntries(nesting, store)),
+      read: childrenReader(nesting.kind, (store) => nesting.read(store)),
       part: (map, key) => partOf(nesting, liveChild(map, key, nesting.kind)),
     },
     ["get", "has", "delete", "clear"],

@@ -17,10 +17,12 @@
  * A write takes the place of all that its writer saw, so each holds the whole row. What was written concurrently is read
  * as one row: of each field the latest. Anything else under a key is no row, and not shown.
  */
+import { isDeriving } from "../derived/derived.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import type { NestedMutator, Nesting, NestableType } from "../kernel/kernel-type.ts";
+import { ABSENT, recordReader } from "../kernel/kept-reads.ts";
 import { KIND_MAP, KIND_MVREGISTER } from "../kernel/kinds.ts";
-import { freezeRecord, mapAt } from "../kernel/map-view.ts";
+import { mapAt } from "../kernel/map-view.ts";
 import { liveDots, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey, repeatRemoval } from "../kernel/removal.ts";
 import { repeat, repeatRemovals } from "../kernel/repeat.ts";
@@ -120,8 +122,9 @@ function cachedVersion(register: RegisterStore): Version | undefined {
 /** What is read of a register; nearly always the very object that it holds. */
 function readRow(register: RegisterStore): StoredRow | undefined {
   const { value } = register;
-  if (register.more !== undefined || value instanceof Sealed) return cachedVersion(register)?.row;
-  return rowOf(value);
+  if (register.more === undefined && !(value instanceof Sealed)) return rowOf(value);
+  // A derived value must know its dates and bytes, and keeps the row itself.
+  return (isDeriving() ? storedVersion(register) : cachedVersion(register))?.row;
 }
 
 /**
@@ -300,7 +303,7 @@ export function rowMapOf<FieldMutator>(
   const nesting: Nesting<{ readonly [key: string]: StoredRow }, RowMapMutator<StoredRow, FieldMutator>> = {
     kind: KIND_MAP,
     bind: (cursor) => new RowMapCursor(cursor, fields),
-    read: (store) => freezeRecord(readRows(fields, store as MapStore | undefined)),
+    read: recordReader((map, key) => readChild(fields, map?.children.get(key)) ?? ABSENT),
     part: (map, key) => {
       const row = readChild(fields, map?.children.get(key));
       return row && { nesting: { read: () => row }, store: undefined };

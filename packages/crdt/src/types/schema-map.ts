@@ -1,13 +1,16 @@
 import { checkNames } from "../option-names.ts";
+import { lend } from "../derived/derived.ts";
 import { Cursor } from "../kernel/cursor.ts";
 import type { AnyNestableType, NestableType } from "../kernel/kernel-type.ts";
+import { ABSENT, recordOf } from "../kernel/kept-reads.ts";
 import { KIND_MAP } from "../kernel/kinds.ts";
-import { freezeRecord, mapAt } from "../kernel/map-view.ts";
+import { mapAt } from "../kernel/map-view.ts";
 import { type MapStore, type Store, inChain, isAlive } from "../kernel/store.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
 import { STAMP, type Stamped, StampingTransaction, readStamp, writeStamp } from "./schema-stamp.ts";
 import { type StandardSchema, isStandardSchema } from "./standard-schema.ts";
 import { type StructMutator, type StructValue, type StructView, checkFields, struct } from "./struct.ts";
+import { isBytes, isDate, isPlainObject } from "../realm.ts";
 import type { ValueOf } from "../type.ts";
 import { type ValidatedRegister, validatedRegister } from "./validated-register.ts";
 import { kernelType } from "./on-kernel.ts";
@@ -52,7 +55,7 @@ export interface Migration<Fields extends SchemaFields, Previous extends AnyNest
   readonly from: Previous;
   /**
    * Returns the fields whose values differ from what was written under their current name and type. It must be pure and
-   * fast, because it runs whenever the value is built. Its result is never stored.
+   * fast, because it runs when the value is read after a change. Its result is frozen, and never stored.
    *
    * @param before the value under the older schema
    * @param written the fields that were written under their current name and type
@@ -143,7 +146,7 @@ export function schemaMap<const Fields extends SchemaFields, Previous extends An
   const own = checkVersions(options, (migration?.from as { readonly version?: unknown } | undefined)?.version);
   const types = fieldTypes(options.fields);
   const { nesting } = struct(types);
-  const names = Object.entries(types);
+  const names = Object.keys(types);
 
   const bindStamping = (cursor: Cursor): SchemaMapMutator<Fields> => {
     const { state, transaction, kind, parent, key, recorder } = cursor;
@@ -159,15 +162,15 @@ export function schemaMap<const Fields extends SchemaFields, Previous extends An
   const readMigrated = (store: Store | undefined): SchemaMapValue<Fields> => {
     const value = nesting.read(store) as SchemaMapValue<Fields>;
     if (migration === undefined) return value;
-    const written = freezeRecord(
-      names.filter(([field, type]) => isWritten(store, field, type)).map(([field]) => [field, value[field]] as const),
+    const written = recordOf(names, (field) =>
+      isWritten(store, field, types[field] as AnyNestableType) ? value[field] : ABSENT,
     );
     const migrated = migration.read(
       migration.from.nesting.read(store) as ValueOf<Previous>,
       written as Partial<SchemaMapValue<Fields>>,
     );
-    return freezeRecord(
-      names.map(([field]) => [field, Object.hasOwn(migrated, field) ? migrated[field] : value[field]] as const),
+    return recordOf(names, (field) =>
+      Object.hasOwn(migrated, field) ? keepable(migrated[field]) : value[field],
     ) as SchemaMapValue<Fields>;
   };
   const type = kernelType<SchemaMapValue<Fields>, SchemaMapMutator<Fields>, SchemaMapView<Fields>>(
@@ -184,6 +187,15 @@ export function schemaMap<const Fields extends SchemaFields, Previous extends An
     NESTED_RULES,
   );
   return { ...type, version: own.version, parts: { fields: types } };
+}
+
+/** The map above keeps a migration's result, so no reader may change it. What is frozen already is a part of a derived value. */
+function keepable(data: unknown): unknown {
+  if (typeof data !== "object" || data === null || Object.isFrozen(data)) return data;
+  if (isDate(data) || isBytes(data)) return lend(isDate(data) ? new Date(data) : new Uint8Array(data));
+  if (Array.isArray(data)) return Object.freeze(data.map(keepable));
+  if (!isPlainObject(data)) return data;
+  return Object.freeze(Object.fromEntries(Object.entries(data).map(([key, item]) => [key, keepable(item)])));
 }
 
 function isWritten(store: Store | undefined, field: string, { nesting }: AnyNestableType): boolean {

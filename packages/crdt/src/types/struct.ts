@@ -4,11 +4,12 @@ import {
   type NestableType,
   type NestedMutator,
   type NestedView,
+  type Part,
   checkNestable,
 } from "../kernel/kernel-type.ts";
+import { ABSENT, recordReader } from "../kernel/kept-reads.ts";
 import { KIND_MAP } from "../kernel/kinds.ts";
-import { freezeRecord } from "../kernel/map-view.ts";
-import { type MapStore, type Store, inChain } from "../kernel/store.ts";
+import { type MapStore, inChain } from "../kernel/store.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
 import type { ValueOf } from "../type.ts";
 import { kernelType } from "./on-kernel.ts";
@@ -48,10 +49,6 @@ function bindFields(fields: readonly (readonly [string, AnyNestableType])[], cur
   return Object.freeze(bound);
 }
 
-function readField(map: MapStore | undefined, field: string, type: AnyNestableType): unknown {
-  return type.nesting.read(inChain(map?.children.get(field), type.nesting.kind));
-}
-
 /**
  * Returns the type of a record of CRDTs under fixed names. Fields that only a newer program declares are stored and
  * replicated, but not shown.
@@ -65,18 +62,25 @@ export function struct<const Fields extends StructFields>(
   checkFields(fields);
   const list = Object.entries(fields);
   for (const [field, type] of list) checkNestable(type, `the field ${JSON.stringify(field)}`);
-  const read = (store: Store | undefined): unknown =>
-    freezeRecord(list.map(([field, type]) => [field, readField(store as MapStore | undefined, field, type)] as const));
+  const nestings = new Map(list.map(([field, { nesting }]) => [field, nesting]));
+  const part = (map: MapStore | undefined, key: string): Part | undefined => {
+    const nesting = nestings.get(key);
+    return nesting && { nesting, store: inChain(map?.children.get(key), nesting.kind) };
+  };
+  const read = recordReader(
+    (map, key) => {
+      const field = part(map, key);
+      return field === undefined ? ABSENT : field.nesting.read(field.store);
+    },
+    [...nestings.keys()],
+  );
   const type = kernelType<StructValue<Fields>, StructMutator<Fields> & StructView<Fields>, StructView<Fields>>(
     "struct",
     {
       kind: KIND_MAP,
       bind: (cursor) => bindFields(list, cursor) as StructMutator<Fields> & StructView<Fields>,
       read: (store) => read(store) as StructValue<Fields>,
-      part: (map, key) => {
-        const nesting = list.find(([field]) => field === key)?.[1].nesting;
-        return nesting && { nesting, store: inChain(map?.children.get(key), nesting.kind) };
-      },
+      part,
       hasFixedKeys: true,
     },
     [],

@@ -66,6 +66,8 @@ function ofActors<State, Mutator extends View, View>(
 const card = struct({ title: lwwRegister<string>(), hits: gCounter });
 const nested = struct({ list: list() });
 
+const scattered = (length: number): number => Math.floor(length * ((length * length * Math.SQRT2) % 1));
+
 const ROWS: readonly (readonly [type: string, change: string, each: string, cost: () => Cost])[] = [
   ["gCounter", "increment by 1", "actor", () => ofActors(gCounter, (counter) => counter.increment())],
   ["pnCounter", "increment by 1", "actor", () => ofActors(pnCounter, (counter) => counter.increment())],
@@ -89,13 +91,19 @@ const ROWS: readonly (readonly [type: string, change: string, each: string, cost
   ["twoPSet", "add", "element, or removed one", () => ofItems(twoPSet(), (elements, at) => elements.add(text(at)))],
   ["orLog", "append", "entry", () => ofItems(orLog(), (log, index) => log.append(text(index)))],
   ["list", "push", "element", () => ofItems(list(), (items, index) => items.push(text(index)))],
-  ["list", "insert before another", "element", () => ofItems(list(), (items, index) => items.insert(0, text(index)))],
+  ["list", "insert at the front", "element", () => ofItems(list(), (items, index) => items.insert(0, text(index)))],
+  [
+    "list",
+    "insert at a scattered index",
+    "element",
+    () => ofItems(list(), (items, at) => items.insert(scattered(at), text(at))),
+  ],
   ["struct({ list })", "push", "element", () => ofItems(nested, (map, at) => map.list.push(text(at)))],
   [
     "struct({ list })",
-    "insert before another",
+    "insert at a scattered index",
     "element",
-    () => ofItems(nested, (map, at) => map.list.insert(0, text(at))),
+    () => ofItems(nested, (map, at) => map.list.insert(scattered(at), text(at))),
   ],
   ["tree", "create at the top", "node", () => ofItems(tree(), (nodes, at) => nodes.create(text(at), text(at)))],
 ];
