@@ -3,22 +3,18 @@ import type { Cursor } from "../kernel/cursor.ts";
 import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_LWW, KIND_MAP, KIND_TREE } from "../kernel/kinds.ts";
 import { mapAt } from "../kernel/map-view.ts";
-import { endPosition, isPosition, positionBetween } from "../kernel/position.ts";
-import { liveDots, reveal, writeChildRegister } from "../kernel/register.ts";
+import { positionBetween } from "../kernel/position.ts";
+import { writeChildRegister } from "../kernel/register.ts";
 import { removeKey } from "../kernel/removal.ts";
-import { type MapStore, type RegisterStore, type Store, inChain, isAlive } from "../kernel/store.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
 import type { Transaction } from "../type.ts";
 import type { Storable, Value } from "../value.ts";
 import { PARENT, VALUE } from "./tree-format.ts";
+import { type Place, TOP, TreePlaces, nodeAt } from "./tree-places.ts";
+import { type TreeNode, readTree, valueAt } from "./tree-value.ts";
 import { kernelType } from "./on-kernel.ts";
 
-/** A node as it is read, with its children in the order in which they were placed. */
-export interface TreeNode<T> {
-  readonly id: string;
-  readonly value: T | undefined;
-  readonly children: readonly TreeNode<T>[];
-}
+export type { TreeNode };
 
 /** A node to create, with its descendants. */
 export interface NewTreeNode<T> {
@@ -27,9 +23,7 @@ export interface NewTreeNode<T> {
   readonly children?: readonly NewTreeNode<T>[];
 }
 
-/**
- * Reads a tree. Every method except `has`, `get` and `size` scans all nodes, so for many queries call `value()` once.
- */
+/** Reads a tree. */
 export interface TreeView<T> {
   /** Returns whether a node exists. */
   has(id: string): boolean;
@@ -64,28 +58,6 @@ export interface TreeMutator<T> extends TreeView<T> {
   fromJSON(nodes: readonly NewTreeNode<T>[], parent?: string): void;
 }
 
-const TOP = "";
-
-/** Where a node was put, and where it was before: there it goes back when the move would close a cycle. */
-interface Placement {
-  readonly id: string;
-  readonly parent: string;
-  readonly from: string;
-  readonly position: Position;
-  readonly time: number;
-  readonly rank: number;
-}
-
-/** Between siblings, or the number of a node that its event placed at the end. */
-type Position = string | number;
-
-/** A node's place after all moves. */
-interface Place {
-  readonly parent: string;
-  readonly position: Position;
-  readonly time: number;
-}
-
 class TreeCursor<T> implements TreeMutator<T> {
   readonly #cursor: Cursor;
 
@@ -94,7 +66,7 @@ class TreeCursor<T> implements TreeMutator<T> {
   }
 
   get size(): number {
-    return nodes(mapAt(this.#cursor)).size;
+    return this.#places().size;
   }
 
   has(id: string): boolean {
@@ -102,15 +74,15 @@ class TreeCursor<T> implements TreeMutator<T> {
   }
 
   get(id: string): T | undefined {
-    return valueOf(nodeAt(mapAt(this.#cursor), id)) as T | undefined;
+    return valueAt(mapAt(this.#cursor), id) as T | undefined;
   }
 
   parent(id: string): string | undefined {
-    return places(mapAt(this.#cursor)).get(id)?.parent || undefined;
+    return this.#places().get(id)?.above?.id || undefined;
   }
 
   children(id: string = TOP): readonly string[] {
-    return childrenOf(places(mapAt(this.#cursor)), id).map(([child]) => child);
+    return (this.#places().get(id)?.allChildren ?? []).map((child) => child.id);
   }
 
   toJSON(): readonly TreeNode<T>[] {
@@ -137,29 +109,25 @@ class TreeCursor<T> implements TreeMutator<T> {
     const transaction = this.#cursor.begin();
     this.#assertNode(id || undefined);
     this.#assertNode(parent);
-    const found = this.#places();
-    for (let at: string | undefined = parent; at !== undefined && at !== TOP; at = found.get(at)?.parent) {
-      if (at === id) throw new RangeError(`the node ${JSON.stringify(id)} cannot move under itself`);
-    }
-    const gap = before === undefined ? undefined : gapBefore(found, parent, before, id);
-    this.#place(transaction, id, parent, found.get(id)?.parent ?? TOP, gap);
+    const places = this.#places();
+    const place = places.get(id) as Place;
+    if (places.get(parent)?.isWithin(place))
+      throw new RangeError(`the node ${JSON.stringify(id)} cannot move under itself`);
+    const gap = before === undefined ? undefined : gapBefore(places, parent, before, id);
+    this.#place(transaction, id, parent, place.above?.id ?? TOP, gap);
   }
 
   delete(id: string): boolean {
     this.#cursor.begin();
     if (!this.has(id)) return false;
-    const found = this.#places();
-    const isUnder = (node: string): boolean => {
-      for (let at: string | undefined = node; at !== undefined && at !== TOP; at = found.get(at)?.parent)
-        if (at === id) return true;
-      return false;
-    };
-    for (const node of [...found.keys()].filter(isUnder)) removeKey(this.#cursor, node);
+    const within = [this.#places().get(id) as Place];
+    for (const place of within) for (const child of place.allChildren) within.push(child);
+    for (const place of within) removeKey(this.#cursor, place.id);
     return true;
   }
 
   fromJSON(nodes: readonly NewTreeNode<T>[], parent: string = TOP): void {
-    // Without recursion, as in `readTree`; parents come before their children.
+    // A chain of nodes may be longer than the stack is deep. Parents come before their children.
     const pending = nodes.map((node) => ({ node, under: parent })).toReversed();
     for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
       const { id, value, children = [] } = next.node;
@@ -168,8 +136,8 @@ class TreeCursor<T> implements TreeMutator<T> {
     }
   }
 
-  #places(): ReadonlyMap<string, Place> {
-    return places(mapAt(this.#cursor));
+  #places(): TreePlaces {
+    return TreePlaces.of(mapAt(this.#cursor));
   }
 
   /**
@@ -179,19 +147,17 @@ class TreeCursor<T> implements TreeMutator<T> {
   #place(transaction: Transaction, id: string, parent: string, from: string, gap?: Gap): void {
     const { open } = this.#cursor;
     const index = open.nextPlace();
-    const positions = gap && positionsIn(gap, `${transaction.actor} ${transaction.seq} ${index}`);
-    writeChildRegister(this.#node(id), PARENT, KIND_LWW, [parent, from, positions?.[0] ?? index]);
-    const shifted = gap?.behind.slice(0, positions && positions.length - 1) ?? [];
-    for (const [at, [sibling]] of shifted.entries())
+    const { positions = [], shifted = [] } = gap ? roomIn(gap, `${transaction.actor} ${transaction.seq} ${index}`) : {};
+    writeChildRegister(this.#node(id), PARENT, KIND_LWW, [parent, from, positions[0] ?? index]);
+    for (const [at, sibling] of shifted.entries())
       writeChildRegister(this.#node(sibling), PARENT, KIND_LWW, [
         parent,
         parent,
-        positions?.[at + 1] ?? open.nextPlace(),
+        positions[at + 1] ?? open.nextPlace(),
       ]);
     // A new placement can let a move take effect that a cycle had undone.
-    const found = shifted.length > 0 ? this.#places() : undefined;
-    if (found && shifted.some(([sibling]) => found.get(sibling)?.parent !== parent))
-      throw new RangeError(`no position fits before ${JSON.stringify(shifted[0]?.[0])}: move that node first`);
+    if (shifted.some((sibling) => (this.parent(sibling) ?? TOP) !== parent))
+      throw new RangeError(`no position fits before ${JSON.stringify(shifted[0])}: move that node first`);
   }
 
   #node(id: string): Cursor {
@@ -204,130 +170,36 @@ class TreeCursor<T> implements TreeMutator<T> {
   }
 }
 
-function nodeAt(map: MapStore | undefined, id: string): MapStore | undefined {
-  // The top is no node, though a peer that lies may have written one of that id: it would stand under itself.
-  if (id === TOP) return undefined;
-  const node = inChain(map?.children.get(id), KIND_MAP) as MapStore | undefined;
-  return node !== undefined && isAlive(node) ? node : undefined;
-}
-
-function nodes(map: MapStore | undefined): ReadonlyMap<string, MapStore> {
-  const found = new Map<string, MapStore>();
-  for (const id of map?.children.keys() ?? []) {
-    const node = nodeAt(map, id);
-    if (node !== undefined) found.set(id, node);
-  }
-  return found;
-}
-
-function valueOf(node: MapStore | undefined): Value | undefined {
-  const register = inChain(node?.children.get(VALUE), KIND_LWW) as RegisterStore | undefined;
-  return reveal(register?.value);
-}
-
 /** Where a node goes: behind a position, and before these siblings. */
 interface Gap {
   readonly previous: string;
-  readonly behind: readonly (readonly [string, Place])[];
+  readonly behind: Iterable<Place>;
 }
 
-function gapBefore(found: ReadonlyMap<string, Place>, parent: string, before: string, id: string): Gap {
-  const siblings = childrenOf(found, parent).filter(([sibling]) => sibling !== id);
-  const index = siblings.findIndex(([sibling]) => sibling === before);
-  if (index < 0) throw new RangeError(`${JSON.stringify(before)} is not a child of ${JSON.stringify(parent)}`);
-  const previous = siblings[index - 1]?.[1];
-  return { previous: previous === undefined ? "" : positionText(previous), behind: siblings.slice(index) };
+function gapBefore(places: TreePlaces, parent: string, before: string, id: string): Gap {
+  const next = places.get(before);
+  const siblings = next?.above?.id === parent && before !== id ? next.above.children : undefined;
+  if (next === undefined || siblings === undefined)
+    throw new RangeError(`${JSON.stringify(before)} is not a child of ${JSON.stringify(parent)}`);
+  const index = siblings.indexOf(next);
+  function* others(start: number, step: number): Generator<Place, undefined> {
+    for (let at = start, sibling; (sibling = siblings?.at(at)) !== undefined; at += step)
+      if (sibling.id !== id) yield sibling;
+  }
+  return { previous: others(index - 1, -1).next().value?.positionText ?? "", behind: others(index, 1) };
 }
 
-/** The positions of a node and of the siblings that must make room for it. Undefined if all of them must go to the end. */
-function positionsIn({ previous, behind }: Gap, salt: string): string[] | undefined {
-  for (const [shifted, [, place]] of behind.entries()) {
-    const [next, positions] = [positionText(place), [] as string[]];
-    while (positions.length <= shifted && positions.at(-1) !== next)
+/** The siblings that must make room for a node, and the positions of that node and of them. Without positions, all go to the end. */
+function roomIn({ previous, behind }: Gap, salt: string): { positions?: string[]; shifted?: string[] } {
+  const shifted: string[] = [];
+  for (const { id, positionText: next } of behind) {
+    const positions: string[] = [];
+    while (positions.length <= shifted.length && positions.at(-1) !== next)
       positions.push(positionBetween(positions.at(-1) ?? previous, next, salt));
-    if (positions.at(-1) !== next) return positions;
+    if (positions.at(-1) !== next) return { positions, shifted };
+    shifted.push(id);
   }
-  return undefined;
-}
-
-/** The children of a node, in order. */
-function childrenOf(found: ReadonlyMap<string, Place>, id: string): [string, Place][] {
-  return [...found].filter(([, place]) => place.parent === id).sort(inOrder);
-}
-
-function inOrder([a, left]: readonly [string, Place], [b, right]: readonly [string, Place]): number {
-  if (typeof left.position === "number" && typeof right.position === "number") {
-    return left.time - right.time || left.position - right.position || (a < b ? -1 : 1);
-  }
-  const [one, other] = [positionText(left), positionText(right)];
-  if (one !== other) return one < other ? -1 : 1;
-  return a < b ? -1 : 1;
-}
-
-function positionText({ position, time }: Place): string {
-  return typeof position === "string" ? position : endPosition(time, position);
-}
-
-function placement(id: string, node: MapStore): Placement {
-  const register = inChain(node.children.get(PARENT), KIND_LWW) as RegisterStore | undefined;
-  const [top] = register === undefined ? [] : liveDots(register);
-  const value: unknown = top?.value;
-  const [parent, from, position]: unknown[] = Array.isArray(value) ? value : [];
-  const [time, rank] = [top?.time ?? 0, top?.seq ?? 0];
-  const index = typeof position === "number" && Number.isSafeInteger(position) && position >= 0 ? position : 0;
-  return {
-    id,
-    parent: typeof parent === "string" ? parent : TOP,
-    from: typeof from === "string" ? from : TOP,
-    position: isPosition(position) ? position : index,
-    time,
-    rank,
-  };
-}
-
-/**
- * Where each node is. Placements count from the oldest to the latest; one that would close a cycle with those
- * before it is passed over, and the node stays where it came from, or goes to the top. So of two concurrent moves that
- * together make a cycle, the later has no effect, as in Kleppmann, Mulligan, Gomes, Beresford: "A Highly-Available Move
- * Operation for Replicated Trees", 2021; but no log of moves is kept, only the latest of each node.
- */
-function places(map: MapStore | undefined): ReadonlyMap<string, Place> {
-  const found = new Map<string, Place>();
-  const all = nodes(map);
-  // Nodes with something under them so far: no other node can be above its own parent.
-  const parents = new Set<string>();
-  const isFree = (id: string, parent: string): boolean => {
-    if (parent !== TOP && (parent === id || !all.has(parent))) return false;
-    if (!parents.has(id)) return true;
-    for (let at: string | undefined = parent; at !== undefined && at !== TOP; at = found.get(at)?.parent) {
-      if (at === id) return false;
-    }
-    return true;
-  };
-  const order = [...all].map(([id, node]) => placement(id, node));
-  order.sort((a, b) => a.time - b.time || a.rank - b.rank || (a.id < b.id ? -1 : 1));
-  for (const { id, parent, from, position, time } of order) {
-    const under = [parent, from].find((above) => isFree(id, above)) ?? TOP;
-    found.set(id, { parent: under, position, time });
-    parents.add(under);
-  }
-  return found;
-}
-
-// Without recursion: a chain of nodes may be longer than the stack is deep.
-function readTree(store: Store | undefined): readonly TreeNode<unknown>[] {
-  const map = store as MapStore | undefined;
-  const found = [...places(map)].sort(inOrder);
-  const lists = new Map<string, TreeNode<unknown>[]>([[TOP, []]]);
-  const made = found.map(([id]) => {
-    const children: TreeNode<unknown>[] = [];
-    lists.set(id, children);
-    return { id, value: valueOf(nodeAt(map, id)), children };
-  });
-  for (const [index, [, { parent }]] of found.entries()) lists.get(parent)?.push(made[index] as TreeNode<unknown>);
-  for (const node of made) Object.freeze(node);
-  for (const list of lists.values()) Object.freeze(list);
-  return lists.get(TOP) ?? [];
+  return { shifted };
 }
 
 const dynamic: NestableType<readonly TreeNode<unknown>[], TreeMutator<unknown>, TreeView<unknown>> = kernelType(
