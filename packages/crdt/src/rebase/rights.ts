@@ -3,7 +3,8 @@ import type { Actor } from "../actor.ts";
 import { addToCounter } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_GCOUNTER } from "../kernel/kinds.ts";
-import { ADDED, RECLAIMED, holdersAt } from "../types/bounded-rights.ts";
+import type { MapStore } from "../kernel/store.ts";
+import { ADDED, RECLAIMED, holdersIn } from "../types/bounded-rights.ts";
 import type { Operation } from "../kernel/rebased-operation.ts";
 import { SEQ_MAX } from "../vector.ts";
 import type { ActorFacts } from "./rebaser.ts";
@@ -13,7 +14,7 @@ export function takeRights({ cursor, details, at, context }: Operation): boolean
   if (cursor.key === ADDED) return true;
   const map = cursor.parent as Cursor;
   if (cursor.key.startsWith(RECLAIMED) || map.find() === undefined) return false;
-  const rights = holdersAt(map);
+  const rights = holdersIn(map.find() as MapStore, map.state.actors);
   const own = cursor.begin().actor;
   let lacking = details.amount - (rights.get(own) ?? 0);
   for (const actor of lacking > 0 && context.actors

@@ -4,12 +4,12 @@ import { addToCounter, checkInteger, findRow } from "../kernel/counter.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_GCOUNTER, KIND_MAP } from "../kernel/kinds.ts";
 import type { KernelState } from "../kernel/state.ts";
-import { type CounterStore, type MapStore, type Store, inChain } from "../kernel/store.ts";
+import type { CounterStore, MapStore } from "../kernel/store.ts";
 import { incrementRewriter } from "../rebase/increments.ts";
 import { isRepetition } from "../rebase/overwrites.ts";
 import { takeRights } from "../rebase/rights.ts";
 import type { CrdtType } from "../type.ts";
-import { ADDED, HANDED, RECLAIMED, TAKEN, holdersAt } from "./bounded-rights.ts";
+import { ADDED, HANDED, RECLAIMED, TAKEN, holdersIn, readBounded, rightsIn } from "./bounded-rights.ts";
 import { kernelType } from "./on-kernel.ts";
 
 /** Reads a bounded counter. */
@@ -56,11 +56,11 @@ export class BoundedCounterCursor implements BoundedCounterMutator {
   }
 
   rights(actor: Actor): number {
-    return this.holders().get(actor) ?? 0;
+    return rightsIn(this.#cursor.find() as MapStore, this.#cursor.state.actors, actor);
   }
 
   holders(): ReadonlyMap<Actor, number> {
-    return holdersAt(this.#cursor);
+    return holdersIn(this.#cursor.find() as MapStore, this.#cursor.state.actors);
   }
 
   increment(amount = 1): void {
@@ -114,15 +114,6 @@ export class BoundedCounterCursor implements BoundedCounterMutator {
 export function checkAmount(amount: number): void {
   checkInteger(amount);
   if (amount < 0) throw new RangeError(`an amount must not be negative: ${amount}`);
-}
-
-function sum(root: Store, key: string): number {
-  const counter = inChain((root as MapStore).children.get(key), KIND_GCOUNTER) as CounterStore | undefined;
-  return counter?.rows.reduce((total, row) => total + row.total, 0) ?? 0;
-}
-
-export function readBounded(root: Store | undefined): number {
-  return root === undefined ? 0 : sum(root, ADDED) - sum(root, TAKEN);
 }
 
 const { nesting: _, ...ofWholeGroups } = kernelType<number, BoundedCounterMutator, BoundedCounterView>(

@@ -10,14 +10,14 @@ import { CrdtError } from "../error.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import type { NestableType } from "../kernel/kernel-type.ts";
 import { KIND_BODY, KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
-import { liveChild, liveChildren, mapAt } from "../kernel/map-view.ts";
+import { liveChildren, mapAt } from "../kernel/map-view.ts";
 import { writeChildRegister } from "../kernel/register.ts";
 import type { MapStore } from "../kernel/store.ts";
 import { uniqueId } from "../kernel/unique-id.ts";
 import { NESTED_RULES } from "../rebase/nested.ts";
-import { BoundedCounterCursor, checkAmount, readBounded } from "./bounded-counter.ts";
+import { BoundedCounterCursor, checkAmount } from "./bounded-counter.ts";
 import { CAPPED, LIMIT, cappedBody } from "./capped-format.ts";
-import { readRegister } from "./lww-register.ts";
+import { type Amounts, type Grant, readGrant, readLimits, readRights, readUsed } from "./capped-grants.ts";
 import { kernelType } from "./on-kernel.ts";
 import { guardBody } from "./type-conflict.ts";
 
@@ -47,19 +47,6 @@ export interface CappedCounterMutator extends CappedCounterView {
   reclaim(from: Actor): number;
 }
 
-/** One raise of the limit. */
-export interface Grant {
-  readonly id: string;
-  readonly limit: number;
-  readonly left: number;
-}
-
-/** Undefined for what concurrent changes have left of a removed grant. */
-export function readGrant(map: MapStore): Grant | undefined {
-  const limit = readRegister(liveChild(map, LIMIT, KIND_LWW));
-  return typeof limit === "number" ? { id: map.key, limit, left: readBounded(map) } : undefined;
-}
-
 export function readGrants(body: MapStore | undefined): Grant[] {
   return [...liveChildren(body, KIND_MAP)].flatMap(([, map]) => readGrant(map as MapStore) ?? []);
 }
@@ -71,10 +58,6 @@ export function writeGrant(body: Cursor, { id, limit, left }: Grant): void {
   new BoundedCounterCursor(cursor).increment(left);
 }
 
-function readCapped(body: MapStore | undefined): number {
-  return readGrants(body).reduce((sum, { limit, left }) => sum + limit - left, 0);
-}
-
 class CappedCounterCursor implements CappedCounterMutator {
   readonly #body: Cursor;
 
@@ -83,21 +66,22 @@ class CappedCounterCursor implements CappedCounterMutator {
   }
 
   get(): number {
-    return readCapped(mapAt(this.#body));
+    return readUsed(mapAt(this.#body)).sum;
   }
 
   limit(): number {
-    return this.#grants().reduce((sum, { limit }) => sum + limit, 0);
+    return readLimits(mapAt(this.#body)).sum;
   }
 
   rights(actor: Actor): number {
-    return this.holders().get(actor) ?? 0;
+    return this.#rights(actor).sum;
   }
 
   holders(): ReadonlyMap<Actor, number> {
     const rights = new Map<Actor, number>();
     for (const grant of this.#grants()) {
-      for (const [actor, amount] of this.#left(grant).holders()) rights.set(actor, (rights.get(actor) ?? 0) + amount);
+      for (const [actor, amount] of this.#left(grant.id).holders())
+        rights.set(actor, (rights.get(actor) ?? 0) + amount);
     }
     return rights;
   }
@@ -118,11 +102,7 @@ class CappedCounterCursor implements CappedCounterMutator {
     this.#body.begin();
     if (amount > Math.max(0, this.get()))
       throw new RangeError(`the counter is ${this.get()}: ${amount} cannot be subtracted`);
-    this.#divide(
-      amount,
-      ({ limit, left }) => limit - left,
-      (left, part) => left.increment(part),
-    );
+    this.#divide(amount, readUsed(mapAt(this.#body)), (left, part) => left.increment(part));
   }
 
   transfer(to: Actor, amount: number): void {
@@ -131,7 +111,7 @@ class CappedCounterCursor implements CappedCounterMutator {
   }
 
   reclaim(from: Actor): number {
-    return this.#grants().reduce((sum, grant) => sum + this.#left(grant).reclaim(from), 0);
+    return this.#grants().reduce((sum, grant) => sum + this.#left(grant.id).reclaim(from), 0);
   }
 
   #spend(amount: number, use: (left: BoundedCounterCursor, part: number) => void): void {
@@ -142,29 +122,31 @@ class CappedCounterCursor implements CappedCounterMutator {
       const message = `this actor may add ${rights} to the counter, not ${amount}: it is ${this.get()} of at most ${this.limit()}; get rights with raiseLimit, transfer or reclaim`;
       throw new CrdtError("INSUFFICIENT_RIGHTS", message);
     }
-    this.#divide(amount, (grant) => this.#left(grant).rights(actor), use);
+    this.#divide(amount, this.#rights(actor), use);
   }
 
   /** Divides an amount among the grants, each up to what is `available` of it. */
-  #divide(
-    amount: number,
-    available: (grant: Grant) => number,
-    use: (left: BoundedCounterCursor, part: number) => void,
-  ): void {
+  #divide(amount: number, available: Amounts, use: (left: BoundedCounterCursor, part: number) => void): void {
+    const parts: [string, number][] = [];
     let rest = amount;
-    for (const grant of this.#grants()) {
-      const part = Math.min(rest, available(grant));
-      if (part <= 0) continue;
-      use(this.#left(grant), part);
-      rest -= part;
+    for (const [id, most] of available.byGrant) {
+      if (rest === 0) break;
+      if (most <= 0) continue;
+      parts.push([id, Math.min(rest, most)]);
+      rest -= Math.min(rest, most);
     }
+    for (const [id, part] of parts) use(this.#left(id), part);
+  }
+
+  #rights(actor: Actor): Amounts {
+    return readRights(mapAt(this.#body), this.#body.state.actors, actor);
   }
 
   #grants(): Grant[] {
     return readGrants(mapAt(this.#body));
   }
 
-  #left({ id }: Grant): BoundedCounterCursor {
+  #left(id: string): BoundedCounterCursor {
     return new BoundedCounterCursor(this.#body.child(id, KIND_MAP));
   }
 }
@@ -176,7 +158,11 @@ class CappedCounterCursor implements CappedCounterMutator {
  */
 export const cappedCounter: NestableType<number, CappedCounterMutator, CappedCounterView> = kernelType(
   "cappedcounter",
-  { kind: KIND_MAP, bind: (cursor) => new CappedCounterCursor(cursor), read: (store) => readCapped(cappedBody(store)) },
+  {
+    kind: KIND_MAP,
+    bind: (cursor) => new CappedCounterCursor(cursor),
+    read: (store) => readUsed(cappedBody(store)).sum,
+  },
   ["raiseLimit", "increment", "decrement", "transfer", "reclaim", "get", "limit", "rights", "holders"],
   NESTED_RULES,
 );

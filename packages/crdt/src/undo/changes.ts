@@ -9,7 +9,7 @@ import type { Recorder } from "../kernel/recorder.ts";
 import { liveDots } from "../kernel/register.ts";
 import { type CounterRow, type RegisterDot, type Store, type Stored, isAlive, isLiveRow } from "../kernel/store.ts";
 import type { Transaction } from "../type.ts";
-import { type Grant, readGrant } from "../types/capped-counter.ts";
+import { type Grant, readGrant } from "../types/capped-grants.ts";
 import { CAPPED } from "../types/capped-format.ts";
 
 /** A register was written or removed: its live writes before and after. */

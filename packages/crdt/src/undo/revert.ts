@@ -14,6 +14,7 @@ import { LIST } from "../list/list-format.ts";
 import { BoundedCounterCursor } from "../types/bounded-counter.ts";
 import { ADDED, TAKEN } from "../types/bounded-rights.ts";
 import { readGrants, writeGrant } from "../types/capped-counter.ts";
+import { readGrant } from "../types/capped-grants.ts";
 import { CAPPED } from "../types/capped-format.ts";
 import { type RowMapMutator, mergedRow } from "../types/row-map.ts";
 import { checkStamp, readStamp } from "../types/schema-stamp.ts";
@@ -230,7 +231,8 @@ function revertBounded(counter: Cursor, change: Change): void {
 
 function revertInGrant({ parent, key }: Cursor, change: Change): void {
   const body = parent as Cursor;
-  const grant = readGrants(mapAt(body)).find(({ id }) => originOf(id) === originOf(key));
+  const map = mapAt(body.child(key, KIND_MAP));
+  const grant = (map && readGrant(map)) ?? readGrants(mapAt(body)).find(({ id }) => originOf(id) === originOf(key));
   if (grant === undefined) return;
   const at = body.child(grant.id, KIND_MAP);
   if (change.what === "register") remove(at);
