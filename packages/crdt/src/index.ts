@@ -103,4 +103,5 @@ export { counterFields } from "./types/counter-fields.ts";
 export { refreshRow, refreshingRows, summarizeRows } from "./types/row-refresh.ts";
 export { keyCollector } from "./types/changed-keys.ts";
 export { ValuePaths } from "./types/value-paths.ts";
+export { deleteKey } from "./delete-key.ts";
 export { keptResult } from "./derived/derived.ts";

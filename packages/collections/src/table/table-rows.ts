@@ -1,4 +1,4 @@
-import { isEqualValue } from "@coppice/crdt";
+import { deleteKey, isEqualValue } from "@coppice/crdt";
 import type { Origin } from "@coppice/replication";
 import type { TableDefinition } from "./definition.ts";
 import { exactCopyOf } from "../copy-of.ts";
@@ -92,7 +92,7 @@ export class TableRows {
     const shown = this.rows.get(key);
     if (shown === after) return shown;
     const before = this.intact(shown);
-    if (after === undefined) this.rows.delete(key);
+    if (after === undefined) deleteKey(this.rows, key);
     else this.rows.set(key, after);
     this.version++;
     if (before === undefined) this.#keyOrder?.keys.add(key, key);

@@ -1,4 +1,5 @@
 // The results that several types derive from a map, each updated key by key.
+import { deleteKey } from "../delete-key.ts";
 import { type Derivation, derive } from "../derived/derived.ts";
 import type { MapStore, Store } from "./store.ts";
 
@@ -69,16 +70,16 @@ function itemIn<Item>(record: Items<Item>, key: string): Item | typeof ABSENT {
 
 /** Returns a function that counts the keys of a map whose children pass a test. It keeps the keys that fail it. */
 export function keyCounter(isCounted: (first: Store) => boolean): (map: MapStore) => number {
-  const update = (others: Set<string>, { children }: MapStore, keys: Iterable<string>): Set<string> => {
+  const update = (others: Map<string, true>, { children }: MapStore, keys: Iterable<string>): Map<string, true> => {
     for (const key of keys) {
       const first = children.get(key);
-      if (first === undefined || isCounted(first)) others.delete(key);
-      else others.add(key);
+      if (first === undefined || isCounted(first)) deleteKey(others, key);
+      else others.set(key, true);
     }
     return others;
   };
-  const derivation: Derivation<MapStore, Set<string>> = {
-    build: (map) => update(new Set(), map, map.children.keys()),
+  const derivation: Derivation<MapStore, Map<string, true>> = {
+    build: (map) => update(new Map(), map, map.children.keys()),
     update,
   };
   return (map) => map.size - derive(map, derivation).size;

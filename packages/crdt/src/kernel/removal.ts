@@ -1,4 +1,5 @@
 import type { Writer } from "../codec.ts";
+import { deleteKey } from "../delete-key.ts";
 import type { Transaction } from "../type.ts";
 import { type Cursor, noteChange, writeKey } from "./cursor.ts";
 import { cancelRow, findRow, writeAmount } from "./counter.ts";
@@ -151,7 +152,7 @@ export function removeKey(cursor: Cursor, key: string): boolean {
   const { children } = map;
   transaction.onRollback(() => reattach(map, key, first));
   const remains = tombstones(first, map, { actor: own, seq: transaction.seq });
-  if (remains === undefined) children.delete(key);
+  if (remains === undefined) deleteKey(children, key);
   else children.set(key, remains);
   if (remains !== undefined) markIrregular(map);
   markKey(map, key);
@@ -298,7 +299,7 @@ export function applyRemoval(
     }
     store = next;
   }
-  if (remains === undefined) map.children.delete(key);
+  if (remains === undefined) deleteKey(map.children, key);
   else if (remains !== first) map.children.set(key, remains);
   if (dead) markIrregular(map);
   markKey(map, key);

@@ -1,5 +1,6 @@
 // How the state of a kernel type is held in memory: registers, counters, logs and maps.
 import { type Actor, soleActor } from "../actor.ts";
+import { deleteKey } from "../delete-key.ts";
 import { type Kept, type Source, markChanged } from "../derived/derived.ts";
 import type { Value } from "../value.ts";
 import { keyCounter } from "./kept-reads.ts";
@@ -371,7 +372,7 @@ export function markIrregular(map: MapStore): void {
 export function detach(map: MapStore, key: string, store: Store): void {
   const first = map.children.get(key);
   if (first === store) {
-    if (store.sibling === undefined) map.children.delete(key);
+    if (store.sibling === undefined) deleteKey(map.children, key);
     else map.children.set(key, store.sibling);
   } else {
     let at = first;

@@ -8,6 +8,7 @@
  * flat, with a marker at each end of a span.
  */
 import type { Actor } from "../actor.ts";
+import { deleteKey } from "../delete-key.ts";
 import { type Derivation, derive } from "../derived/derived.ts";
 import { KIND_LWW } from "../kernel/kinds.ts";
 import { type MapStore, type RegisterStore, type Stored, inChain } from "../kernel/store.ts";
@@ -158,12 +159,12 @@ export class ListOrder {
     const former = this.#find(id);
     if (former !== undefined) {
       this.#remove(this.#span(spanOf(this.#moved.get(id) ?? id)), former);
-      this.#moved.delete(id);
     }
-    if (this.#read(id) === undefined) return;
+    if (this.#read(id) === undefined) return deleteKey(this.#moved, id);
     const target = this.#read(MOVED + id);
     const position = isListPosition(target) ? target : id;
-    if (position !== id) this.#moved.set(id, position);
+    if (position === id) this.#moved.delete(id);
+    else this.#moved.set(id, position);
     this.#insert(this.#span(spanOf(position)), { count: 1, parent: undefined, offset: 3 * numberOf(position), id });
   }
 

@@ -1,5 +1,6 @@
 // The grants of a capped counter, and their sums: derived from its body, and updated grant by grant.
 import type { Actor } from "../actor.ts";
+import { deleteKey } from "../delete-key.ts";
 import { type Derivation, derive } from "../derived/derived.ts";
 import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
 import { liveChild } from "../kernel/map-view.ts";
@@ -41,7 +42,7 @@ export class Amounts {
       const others = this.sum - (this.byGrant.get(id) ?? 0);
       isExact &&= [this.sum, others, others + amount].every(Number.isSafeInteger);
       this.sum = others + amount;
-      if (amount === 0) this.byGrant.delete(id);
+      if (amount === 0) deleteKey(this.byGrant, id);
       else this.byGrant.set(id, amount);
     }
     // A rounding error must not outlast its cause.

@@ -10,6 +10,7 @@
  * choice. The other nodes of that cycle are then below a later node, so none of them is the latest of a further cycle. The refusal
  * therefore holds until one of them changes.
  */
+import { deleteKey } from "../delete-key.ts";
 import { type Derivation, derive } from "../derived/derived.ts";
 import { firstIndex } from "../first-index.ts";
 import { KIND_LWW, KIND_MAP } from "../kernel/kinds.ts";
@@ -30,6 +31,8 @@ interface Placement {
   readonly position: string | number;
   readonly time: number;
   readonly rank: number;
+  /** `position` as text, once it was needed. */
+  text: string | undefined;
 }
 
 /** A node, or the top level, with its place after all moves. */
@@ -67,7 +70,7 @@ export class Place implements Counted {
 
   get positionText(): string {
     const { position, time } = this.placement;
-    return typeof position === "string" ? position : endPosition(time, position);
+    return (this.placement.text ??= typeof position === "string" ? position : endPosition(time, position));
   }
 
   /** Whether it is `other`, or below it. */
@@ -114,7 +117,7 @@ export class TreePlaces {
     let place = this.#places.get(id);
     if (node === undefined) {
       if (place !== undefined) this.#unlinkAll([place, ...place.allChildren], unlinked);
-      return void this.#places.delete(id);
+      return deleteKey(this.#places, id);
     }
     const placement = placementOf(node);
     if (place === undefined) this.#places.set(id, (place = new Place(id, placement)));
@@ -223,6 +226,7 @@ function placementOf(node: MapStore | undefined): Placement {
     position: isPosition(position) ? position : index,
     time: register?.time ?? 0,
     rank: register?.seq ?? 0,
+    text: undefined,
   };
 }
 
