@@ -284,11 +284,15 @@ export function groupBody(status: GroupStatus): GroupBody {
   };
 }
 
-/** A changed key of a map: its new value, or its removal. */
+/** A change at a path into a value: a new value, a removal, or a splice of an array. Numbers in a path index arrays. */
 export interface PathChange {
-  readonly path: readonly string[];
+  readonly path: readonly (string | number)[];
   readonly value?: unknown;
   readonly removed?: true;
+  /** A splice replaces `remove` items, from `index` on, with those of `insert`. */
+  readonly index?: number;
+  readonly remove?: number;
+  readonly insert?: readonly unknown[];
 }
 
 /** The data of an event of a watch. Its name determines which fields it has. */

@@ -53,6 +53,20 @@ export class WatchedGroups {
     if (group?.phase === "stored") table.load(group);
   }
 
+  /** About how large a group is. */
+  bytesOf(replica: Replica<unknown, unknown>): number {
+    return Replica.host(replica).engine().bytes;
+  }
+
+  /**
+   * An object that lives as long as the group stays loaded, as the key for values that are kept. Undefined for a program's own type,
+   * which might change a value that it has returned.
+   */
+  holderOf(replica: Replica<unknown, unknown>): object | undefined {
+    const engine = Replica.host(replica).engine();
+    return engine.isDocument || "nesting" in replica.type ? engine : undefined;
+  }
+
   /**
    * What has changed in a map since it had a digest. Undefined if the events in memory do not show that. `isResumed`: the reader was
    * away, and may not have been allowed to read the keys that came and went meanwhile.

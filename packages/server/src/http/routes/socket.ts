@@ -16,6 +16,7 @@ import { ServerError } from "../../error.ts";
 import { parseExactJson } from "@coppice/crdt";
 import type { RouteContext } from "../groups/context.ts";
 import { GuardedSocket, MESSAGE_TOO_BIG } from "../server/sockets.ts";
+import { formOf } from "../watches/range-hub.ts";
 import { type WatchHub, encodedOnce } from "../watches/watch-hub.ts";
 import { type WatchOutput, WatchSession } from "../watches/watch-session.ts";
 
@@ -28,6 +29,7 @@ interface Message {
   readonly unwatch?: unknown;
   readonly after?: unknown;
   readonly changes?: unknown;
+  readonly splices?: unknown;
   readonly follow?: unknown;
   readonly prefix?: unknown;
 }
@@ -68,9 +70,11 @@ async function serve(socket: GuardedSocket, session: WatchSession): Promise<void
   session.close();
 }
 
-function receive(session: WatchSession, { watch, unwatch, after, changes, follow, prefix }: Message): void {
+function receive(session: WatchSession, message: Message): void {
+  const { watch, unwatch, after, changes, splices, follow, prefix } = message;
+  const form = formOf(changes === true, splices === true);
   const isPrefix = prefix === true;
-  if (typeof prefix === "string" && (changes === true || follow === true || (watch ?? unwatch) === undefined)) {
+  if (typeof prefix === "string" && (form !== "values" || follow === true || (watch ?? unwatch) === undefined)) {
     // Over HTTP, this name takes the prefix itself. A plain watch has always ignored further fields.
     session.report(
       undefined,
@@ -80,7 +84,7 @@ function receive(session: WatchSession, { watch, unwatch, after, changes, follow
     const request = {
       text: watch,
       isPrefix,
-      changes: changes === true,
+      form,
       follow: follow === true,
       after: typeof after === "string" ? after : undefined,
     };

@@ -5,6 +5,7 @@ import type { RouteContext } from "../groups/context.ts";
 import { EventStream, eventText } from "../server/event-stream.ts";
 import { groupIdParams, partialObject } from "../server/schemas.ts";
 import { type WatchHub, type Watcher, encodedOnce } from "../watches/watch-hub.ts";
+import { formOf } from "../watches/range-hub.ts";
 import type { WatchRequest } from "../watches/range-watch.ts";
 import { WATCHES_MAX, type WatchOutput, WatchSession } from "../watches/watch-session.ts";
 
@@ -18,6 +19,7 @@ type Texts = string | readonly string[];
 interface GroupQuery {
   readonly after?: string;
   readonly changes?: string;
+  readonly splices?: string;
   readonly follow?: string;
 }
 
@@ -26,6 +28,7 @@ interface ManyQuery {
   readonly prefix?: Texts;
   readonly after?: Texts;
   readonly changes?: string;
+  readonly splices?: string;
 }
 
 const flag = (description: string): object => ({ type: "string", enum: ["true", "false"], description });
@@ -33,6 +36,7 @@ const texts = (description: string): object => ({
   anyOf: [{ type: "string" }, { type: "array", items: { type: "string" }, maxItems: WATCHES_MAX }],
   description,
 });
+const SPLICES = flag("Also send the changes within sets, lists, logs, trees and documents; implies `changes`");
 
 /** Server-sent events: the values of groups, now and whenever they change. */
 export function watchRoutes(app: FastifyInstance, context: RouteContext, hub: WatchHub): void {
@@ -54,6 +58,7 @@ function groupRoute(app: FastifyInstance, context: RouteContext, hub: WatchHub):
         querystring: partialObject({
           after: { type: "string", description: "As `Last-Event-ID`: the digest that is known already" },
           changes: flag("Send the changed keys of a map as `change` events; implies `follow`"),
+          splices: SPLICES,
           follow: flag("Wait for a group that does not exist, and continue after a deletion"),
         }),
         response: {
@@ -63,10 +68,11 @@ function groupRoute(app: FastifyInstance, context: RouteContext, hub: WatchHub):
       },
     },
     async ({ params, query, headers, grant }, reply) => {
-      if (query.changes === "true" || query.follow === "true") {
+      const form = formOf(query.changes === "true", query.splices === "true");
+      if (form !== "values" || query.follow === "true") {
         // An `EventSource` repeats its URL, so the header is the newer of the two.
         const after = headers["last-event-id"] ?? query.after;
-        const request = { text: params.id, isPrefix: false, changes: query.changes === "true", follow: true, after };
+        const request = { text: params.id, isPrefix: false, form, follow: true, after };
         return await streamWatches(reply, context, hub, [request]);
       }
       const after = query.after ?? headers["last-event-id"];
@@ -97,6 +103,7 @@ function manyRoute(app: FastifyInstance, context: RouteContext, hub: WatchHub): 
           prefix: texts("As in the list of groups; may be repeated"),
           after: texts("The digest of each group, and then the cursor of each prefix; empty for none"),
           changes: flag("Send the changed keys of a map as `change` events"),
+          splices: SPLICES,
         }),
         response: {
           200: {
@@ -114,7 +121,7 @@ function manyRoute(app: FastifyInstance, context: RouteContext, hub: WatchHub): 
       if (names.length === 0) throw new ServerError("INVALID_REQUEST", "name what to watch, such as ?prefix=flags/");
       if (after.length > 0 && after.length !== names.length)
         throw new ServerError("INVALID_REQUEST", "give `after` once for each group and prefix, or not at all");
-      const options = { changes: query.changes === "true", follow: true };
+      const options = { form: formOf(query.changes === "true", query.splices === "true"), follow: true };
       const requests = names.map((text, at) => ({ text, isPrefix: at >= groups.length, after: after[at], ...options }));
       await streamWatches(reply, context, hub, requests);
     },

@@ -1,5 +1,5 @@
 /** @module-tag deep */
-import { type AnyCrdtType, gCounter, lwwMap, orMap, rowMap, struct } from "@coppice/crdt";
+import { type AnyCrdtType, gCounter, list, lwwMap, orLog, orMap, orSet, rowMap, struct } from "@coppice/crdt";
 import { type NodeOptions, type User, createMemoryNetwork } from "@coppice/replication";
 import { memoryStorage, parseGroupId } from "@coppice/storage";
 import { memoryFleet } from "@coppice/storage/fleet";
@@ -160,6 +160,76 @@ test.each(MAPS)(
       value,
     });
     expect(whole).not.toHaveBeenCalled();
+  },
+);
+
+// oxlint-disable-next-line typescript/no-explicit-any -- each type has its own mutator
+const ARRAYS: [string, AnyCrdtType, (mutator: any, item: string) => unknown, string[]][] = [
+  ["set", orSet(), (set, item) => set.add(item), []],
+  ["log", orLog(), (log, item) => log.append(item), []],
+  ["nested list", orMap(struct({ in: list() })), (map, item) => map.at("k").in.push(item), ["k", "in"]],
+];
+
+test.each(ARRAYS)("an item of a large %s is one splice, also after a reconnect", async (_, type, add, path) => {
+  const served = await serve();
+  const replica = await served.node.open(["f", "a"], type);
+  await replica.mutate((mutator) => {
+    for (let n = 0; n < 5000; n++) add(mutator, `item ${n}`);
+  });
+  const url = "/v1/groups/f%2Fa/watch?splices=true";
+  const first = new Stream(served, url);
+  await expect.poll(() => first.events.length).toBe(2);
+  await replica.mutate((mutator) => add(mutator, "y"));
+  await expect.poll(() => first.events[2]?.data.changes).toEqual([{ path, index: 5000, remove: 0, insert: ["y"] }]);
+  first.request.destroy();
+  await replica.mutate((mutator) => add(mutator, "z"));
+  const second = new Stream(served, `${url}&after=${first.events[2]?.id}`);
+  await expect.poll(() => second.events[0]?.data.changes).toEqual([{ path, index: 5001, remove: 0, insert: ["z"] }]);
+});
+
+test("a user who resumes learns nothing of what came and went meanwhile", async () => {
+  const served = await serve({}, { access: { identify: (id) => ({ id, rules: { read: [["f"]] } }) } });
+  const replica = await served.node.open(["f", "a"], orMap(orSet()));
+  await replica.mutate((map) => map.at("k").add("x".repeat(300)));
+  const [url, ann] = ["/v1/groups/f%2Fa/watch?splices=true", { authorization: "Bearer ann" }];
+  const first = new Stream(served, url, ann);
+  await expect.poll(() => first.events.length).toBe(2);
+  first.request.destroy();
+  await replica.mutate((map) => ["k", "secret"].forEach((key) => map.at(key).add("secret")));
+  await replica.mutate((map) => map.at("k").delete("secret") && map.delete("secret"));
+  const second = new Stream(served, `${url}&after=${first.events[0]?.id}`, ann);
+  await expect.poll(() => second.events.at(-1)?.event).toBe("ready");
+  expect(JSON.stringify(second.events)).not.toContain("secret");
+});
+
+test.each(["/v1/groups/f%2Fa/watch", GROUP, "/v1/watches?prefix=f/"])(
+  "costly values wait for their pause, and the last one arrives: %s",
+  async (url) => {
+    const served = await serve();
+    const replica = await served.node.open(["f", "a"], orLog());
+    await replica.mutate((log) => log.append("x".repeat(10_000)));
+    const stream = new Stream(served, url);
+    const lengths = (): unknown[] => stream.values.flatMap((value) => (Array.isArray(value) ? value.length : []));
+    await expect.poll(lengths).toEqual([1]);
+    // Each value seems to take a minute, and a pause ends only when the test says so.
+    vi.useFakeTimers({ toFake: ["setTimeout", "performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { userWrites } = new NodeInternals(served.node);
+    const now = vi.spyOn(performance, "now").mockReturnValue(1e9);
+    const whole = vi.spyOn(userWrites, "wholeValue").mockImplementation(() => {
+      now.mockReturnValue(performance.now() + 60_000);
+      return replica.value();
+    });
+    for (let write = 0; write < 50; write++) {
+      void replica.mutate((log) => log.append(write));
+      for (let turn = 0; turn < 3; turn++) await new Promise(setImmediate);
+    }
+    expect(whole.mock.calls.length).toBeLessThan(4);
+    now.mockReturnValue(2e9);
+    vi.runOnlyPendingTimers();
+    now.mockRestore();
+    vi.useRealTimers();
+    await expect.poll(() => lengths().at(-1)).toBe(51);
   },
 );
 

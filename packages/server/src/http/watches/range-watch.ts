@@ -4,11 +4,11 @@ import { type GroupId, decodeGroupKey, encodeGroupId, encodeGroupPrefix, formatG
 import { nextTurn } from "@coppice/storage/basics";
 import type { Grant } from "../../auth/grant.ts";
 import { ServerError } from "../../error.ts";
-import { withDeadline } from "../groups/context.ts";
+import { type AnyReplica, withDeadline } from "../groups/context.ts";
 import { listedFor, prefixesOf } from "../groups/listed-ranges.ts";
 import type { Sent } from "../server/event-stream.ts";
 import { toProblem } from "../server/problem.ts";
-import type { RangeHub, RangeListener } from "./range-hub.ts";
+import type { RangeHub, RangeListener, WatchForm } from "./range-hub.ts";
 import type { Watch, WatchEvent } from "./watch-hub.ts";
 
 /** A watch keeps a digest for each group, so it counts as one more watcher for this many groups. */
@@ -24,9 +24,8 @@ export interface WatchRequest {
   /** The id or prefix as the reader has written it. */
   readonly text: string;
   readonly isPrefix: boolean;
-  /** Whether changed keys may replace the value. */
-  readonly changes: boolean;
-  /** Whether the watch waits for its group, and outlasts a deletion. The two options above imply it. */
+  readonly form: WatchForm;
+  /** Whether the watch waits for its group, and outlasts a deletion. A prefix implies it, and so do changes. */
   readonly follow: boolean;
   readonly after: string | undefined;
 }
@@ -77,6 +76,10 @@ export class RangeWatch implements Watch, RangeListener {
     this.#count();
     this.#unlisten = environment.hub.listen(this.#range, this);
     this.resume();
+  }
+
+  get form(): WatchForm {
+    return this.#request.form;
   }
 
   changed(key: string): void {
@@ -218,7 +221,7 @@ export class RangeWatch implements Watch, RangeListener {
   /** Returns false if the group must be looked at again. */
   async #update(key: string, allowed: readonly string[]): Promise<boolean> {
     const { hub } = this.#environment;
-    const { isPrefix, changes, text } = this.#request;
+    const { isPrefix, text } = this.#request;
     const [known, found] = [this.#known.get(key), hub.groups.digestOf(key)];
     if (found === known && found !== "") return true;
     const id = isPrefix ? formatGroupId(decodeGroupKey(key)) : text;
@@ -232,14 +235,7 @@ export class RangeWatch implements Watch, RangeListener {
       const digest = hub.groups.digestOf(key);
       if (digest === undefined || !this.#isCurrent(allowed)) return false;
       hub.context.budgets?.work(this.#user);
-      const eventAt = (cursor: string): WatchEvent =>
-        hub.eventOf(
-          replica,
-          { ...(isPrefix && { prefix: text, cursor }), id, digest },
-          changes && known ? known : undefined,
-          this.#user !== undefined && this.#phase === "fill",
-        );
-      return digest === known || this.#sendAbout(key, digest, eventAt);
+      return digest === known || this.#sendContent(replica, key, id, digest);
     } catch (error) {
       const { code, detail } = toProblem(error);
       // It was deleted, or recreated with another type, while it was being opened.
@@ -247,6 +243,25 @@ export class RangeWatch implements Watch, RangeListener {
       if (!isPrefix || !UNREADABLE.has(code)) throw error;
       return drop("unreadable", { code, detail });
     }
+  }
+
+  #sendContent(replica: AnyReplica, key: string, id: string, digest: string): boolean {
+    const { hub } = this.#environment;
+    const { isPrefix, form, text } = this.#request;
+    const since = this.#known.get(key) || undefined;
+    const reader = { form, since, isResumed: this.#user !== undefined && this.#phase === "fill" };
+    const startMs = performance.now();
+    let bytes = hub.groups.bytesOf(replica);
+    const isSent = this.#sendAbout(key, digest, (cursor) => {
+      const event = hub.eventOf(replica, { ...(isPrefix && { prefix: text, cursor }), id, digest }, reader);
+      bytes += event.data.length;
+      return event;
+    });
+    const costMs = performance.now() - startMs;
+    // What a first value has cost says nothing about changes.
+    if (since !== undefined && !this.#unsent.has(key)) hub.paceOf(key, form).charge(costMs, bytes);
+    else if (form === "values") hub.paceOf(key, form).expect(costMs, bytes);
+    return isSent;
   }
 
   /** Rules that are being rechecked must not show the reader another group. */

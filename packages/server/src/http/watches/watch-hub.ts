@@ -5,6 +5,7 @@ import type { Sent } from "../server/event-stream.ts";
 import { oncePerTurn } from "../server/once-per-turn.ts";
 import { jsonBytes } from "../server/json-bytes.ts";
 import { toJson, writingJson } from "../groups/wire-json.ts";
+import { Lanes, Pace } from "./pace.ts";
 import { RangeHub } from "./range-hub.ts";
 
 /** What a watcher is told: a JSON text that all watchers of the group share. */
@@ -48,7 +49,7 @@ const CHECK_MS = 1000;
 
 /**
  * Everyone who watches groups through this server. A group with watchers is subscribed to once; its value is written
- * as JSON once for a tick, whatever the number of watchers; a watcher holds no queue but only whether it is behind.
+ * as JSON once for a round of its {@link Pace}, whatever the number of watchers; a watcher holds no queue but only whether it is behind.
  * So every watcher gets every final value, and memory does not grow with slow ones.
  */
 export class WatchHub {
@@ -59,7 +60,7 @@ export class WatchHub {
 
   constructor(context: RouteContext) {
     this.#context = context;
-    this.ranges = new RangeHub(context);
+    this.ranges = new RangeHub(context, new Lanes());
     context.closing.addEventListener("abort", () => void this.#endAll(), { once: true });
     context.fleet?.onInterrupted(() => void this.#endAll());
   }
@@ -94,7 +95,7 @@ export class WatchHub {
     const existing = this.#groups.get(group.key);
     if (existing !== undefined) return await existing;
     const opening = openReplica(this.#context, group).then(
-      (replica) => new GroupWatch(this.#context, replica, () => this.#groups.delete(group.key)),
+      (replica) => new GroupWatch(this.ranges, replica, () => this.#groups.delete(group.key)),
     );
     this.#groups.set(group.key, opening);
     try {
@@ -113,16 +114,11 @@ export class WatchHub {
   }
 }
 
-/** Whether a watcher's queue is full, and whether it has missed something meanwhile. */
+/** Whether a watcher's queue is full, whether it has missed something meanwhile, and the digest that it has. */
 interface WatcherState {
   isBlocked: boolean;
   isBehind: boolean;
-}
-
-function send(watcher: Watcher, state: WatcherState, event: WatchEvent): void {
-  const sent = watcher.send(event);
-  state.isBlocked = sent !== "more";
-  state.isBehind = sent === "refused";
+  digest: string | undefined;
 }
 
 /** Those who watch one group. */
@@ -133,18 +129,26 @@ class GroupWatch {
   readonly #timer: NodeJS.Timeout;
   readonly #context: RouteContext;
   readonly #watchers = new Map<Watcher, WatcherState>();
+  readonly #pace: Pace;
+  readonly #groups: RangeHub["groups"];
   #event: WatchEvent | undefined;
+  /** The size of the group when `#event` was written. */
+  #bytes = 0;
   #isClosed = false;
 
-  constructor(context: RouteContext, replica: Replica<unknown, unknown, unknown>, onEmpty: () => void) {
+  constructor({ context, groups, lanes }: RangeHub, replica: Replica<unknown, unknown, unknown>, onEmpty: () => void) {
     this.#context = context;
     this.#replica = replica;
     this.#id = formatGroupId(replica.id);
     this.#onEmpty = onEmpty;
-    const tell = oncePerTurn(() => this.#tell());
+    this.#groups = groups;
+    this.#pace = new Pace(
+      lanes,
+      oncePerTurn(() => this.#tell(this.#watchers)),
+    );
     replica.subscribe(() => {
       this.#event = undefined;
-      tell();
+      this.#pace.request();
     });
     this.#timer = setInterval(() => this.#checkDeleted(), CHECK_MS);
     this.#timer.unref();
@@ -154,13 +158,10 @@ class GroupWatch {
   add(watcher: Watcher, after: string | undefined): boolean {
     if (this.#isClosed) return false;
     if (after !== this.#replica.digest()) this.#checkValue();
-    const state: WatcherState = { isBlocked: false, isBehind: false };
+    const state: WatcherState = { isBlocked: false, isBehind: false, digest: after };
     this.#watchers.set(watcher, state);
     // Later than the caller's own preparations, which need what `watch` resolves to.
-    setImmediate(() => {
-      const event = this.#current();
-      if (event !== undefined && event.id !== after && this.#watchers.has(watcher)) send(watcher, state, event);
-    });
+    setImmediate(() => this.#watchers.has(watcher) && this.#send(watcher, state));
     return true;
   }
 
@@ -168,8 +169,7 @@ class GroupWatch {
     const state = this.#watchers.get(watcher);
     if (state === undefined) return;
     state.isBlocked = false;
-    const event = state.isBehind ? this.#current() : undefined;
-    if (event !== undefined) send(watcher, state, event);
+    if (state.isBehind) this.#tell([[watcher, state]]);
   }
 
   end(): void {
@@ -180,18 +180,30 @@ class GroupWatch {
     this.#close();
   }
 
-  #tell(): void {
-    const event = this.#current();
-    if (event === undefined) return;
-    for (const [watcher, state] of this.#watchers) {
-      if (state.isBlocked) state.isBehind = true;
-      else send(watcher, state, event);
-    }
+  #tell(watchers: Iterable<readonly [Watcher, WatcherState]>): void {
+    const startMs = performance.now();
+    let bytes = 0;
+    for (const [watcher, state] of watchers) bytes += this.#send(watcher, state);
+    this.#pace.charge(performance.now() - startMs, bytes + this.#bytes);
+  }
+
+  /** Returns the length of what it has sent. */
+  #send(watcher: Watcher, state: WatcherState): number {
+    state.isBehind = state.isBlocked;
+    const event = state.isBlocked ? undefined : this.#current();
+    if (event === undefined || event.id === state.digest) return 0;
+    const sent = watcher.send(event);
+    state.isBlocked = sent !== "more";
+    state.isBehind = sent === "refused";
+    if (!state.isBehind) state.digest = event.id;
+    return event.data.length;
   }
 
   #checkValue(): void {
     try {
+      const startMs = performance.now();
       this.#event ??= this.#write();
+      this.#pace.expect(performance.now() - startMs, this.#event.data.length + this.#bytes);
     } catch (error) {
       if (this.#watchers.size === 0) this.#close();
       throw error;
@@ -214,6 +226,7 @@ class GroupWatch {
 
   #write(): WatchEvent {
     const id = this.#replica.digest();
+    this.#bytes = this.#groups.bytesOf(this.#replica);
     const value = (): unknown => {
       const json = toJson(this.#context.userWrites.wholeValue(this.#replica));
       this.#context.budgets?.checkSize(jsonBytes(json));
@@ -246,6 +259,7 @@ class GroupWatch {
     if (this.#isClosed) return;
     this.#isClosed = true;
     clearInterval(this.#timer);
+    this.#pace.stop();
     this.#replica.close();
     this.#onEmpty();
   }

@@ -64,7 +64,7 @@ export class WatchSession {
       else if (!isPrefix) this.#grant.require("read", id);
       if (!isPrefix && consistency !== undefined) await consistency.reach(id, this.#grant);
       if (!this.#isWatched(watched)) return;
-      const isRange = isPrefix || request.changes || request.follow;
+      const isRange = isPrefix || request.form !== "values" || request.follow;
       watched.place = isRange ? this.#watchRange(id, watched) : await this.#watchValue(id, watched);
       if (!this.#isWatched(watched)) watched.place?.stop();
     } catch (error) {
