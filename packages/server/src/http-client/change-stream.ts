@@ -135,7 +135,12 @@ export class ChangeStream {
     if (tokens.length > 0) headers["session-token"] = tokens.join(", ");
     // Browsers make a request wait while their cache holds an unfinished response for the same URL.
     const request = { headers, signal, redirect: "error", cache: "no-store" } as const;
-    const response = await this.#fetch.call(undefined, `${url}/v1/watches?changes=true${this.#query()}`, request);
+    const query = this.#query();
+    const ask = (form: string): ReturnType<Fetch> =>
+      this.#fetch.call(undefined, `${url}/v1/watches?${form}=true${query}`, request);
+    let response = await ask("splices");
+    // A node of the last release refuses that parameter.
+    if (response.status === 400) response = await response.text().then(() => ask("changes"));
     link.avoidance = avoidanceOf(response);
     if (!response.ok || response.body === null)
       return { ...describeForeignResponse(url, response.status), ...parseObject(await response.text()) };

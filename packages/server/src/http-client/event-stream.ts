@@ -10,6 +10,14 @@ export async function* readEvents(
   body: AsyncIterable<Uint8Array>,
   onComment?: (text: string) => void,
 ): AsyncGenerator<ServerEvent, void, undefined> {
+  for await (const events of readEventBatches(body, onComment)) yield* events;
+}
+
+/** The same, with the events that each chunk completes together. */
+export async function* readEventBatches(
+  body: AsyncIterable<Uint8Array>,
+  onComment?: (text: string) => void,
+): AsyncGenerator<ServerEvent[], void, undefined> {
   const decoder = new TextDecoder();
   let rest = "";
   let event = "message";
@@ -22,10 +30,11 @@ export async function* readEvents(
     if (!/[\r\n]/.test(text)) continue;
     const lines = rest.split(/\r\n|\n|\r(?!$)/);
     rest = lines.pop() ?? "";
+    const events: ServerEvent[] = [];
     for (const line of lines) {
       const [, field, value = ""] = /^([^:]*)(?:: ?(.*))?$/s.exec(line) ?? [];
       if (line === "") {
-        if (data.length > 0) yield { event, id, data: data.join("\n") };
+        if (data.length > 0) events.push({ event, id, data: data.join("\n") });
         event = "message";
         data = [];
       } else if (field === "event") event = value;
@@ -33,5 +42,6 @@ export async function* readEvents(
       else if (field === "data") data.push(value);
       else if (field === "") onComment?.(value);
     }
+    if (events.length > 0) yield events;
   }
 }

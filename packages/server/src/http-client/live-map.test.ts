@@ -167,6 +167,16 @@ test.each([1, 2])("takes a node's answer that comes after the next question, wit
   expect([nodes[0]?.node.group("m")?.events, ...errors]).toEqual([1, undefined]);
 });
 
+test("follows a node that refuses splices", async () => {
+  const served = await serve();
+  intercept(async (send, url) =>
+    url.includes("splices") ? Response.json({ code: "INVALID_REQUEST", detail: "" }, { status: 400 }) : await send(),
+  );
+  const map = await open(clientOf([served]));
+  await (await served.node.open("m", lwwMap())).mutate((entries) => entries.set("k", 1));
+  await shows(map, { k: 1 });
+});
+
 test("writes on a page without HTTPS", async () => {
   const served = await serve();
   vi.stubGlobal("crypto", { getRandomValues: crypto.getRandomValues.bind(crypto) });

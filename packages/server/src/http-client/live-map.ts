@@ -2,6 +2,7 @@
 import { valueFromJson, valueToJson } from "@coppice/crdt";
 import { abortable, checkNames, withTimeout } from "@coppice/storage/basics";
 import type { OperationsRequest, PathChange, WatchBody } from "../http/api.ts";
+import { applyChanges } from "./apply-changes.ts";
 import { type ChangeStream, type Subscriber, watchError } from "./change-stream.ts";
 import type { HttpClientError } from "./error.ts";
 import { HeldKeys, type HeldKeysEnvironment } from "./held-keys.ts";
@@ -286,11 +287,12 @@ export class LiveMap<Value = unknown> {
   }
 
   #apply(changes: readonly PathChange[]): string[] {
-    const copies = new Set<unknown>();
-    return changes.map(({ path: [key = "", ...rest], value }) => {
-      put(this.#confirmed, key, patched(this.#confirmed.get(key), rest, valueFromJson(value), copies));
-      return key;
-    });
+    // Only the changed entries take part, so the cost does not depend on the size of the map.
+    const keys = changes.map(({ path }) => String(path[0]));
+    const former = Object.fromEntries(keys.map((key) => [key, this.#confirmed.get(key)]));
+    const entries = new Map(Object.entries(applyChanges(former, changes, valueFromJson) as object));
+    for (const key of keys) put(this.#confirmed, key, entries.get(key));
+    return keys;
   }
 
   #doubt(isDoubted: boolean): void {
@@ -343,15 +345,4 @@ function sorted(_key: string, value: unknown): unknown {
 function put(map: Map<string, unknown>, key: string, value: unknown): void {
   if (value === undefined) map.delete(key);
   else map.set(key, value);
-}
-
-/** Copies each object on the path once for an event, so that earlier snapshots do not change. */
-function patched(former: unknown, [key, ...rest]: readonly string[], value: unknown, copies: Set<unknown>): unknown {
-  if (key === undefined) return value;
-  const copy = (copies.has(former) ? former : { ...(former as object) }) as Record<string, unknown>;
-  const inner = patched(Object.hasOwn(copy, key) ? copy[key] : undefined, rest, value, copies.add(copy));
-  if (inner === undefined) delete copy[key];
-  // An assignment would treat `__proto__` as the prototype.
-  else Object.defineProperty(copy, key, { value: inner, enumerable: true, writable: true, configurable: true });
-  return copy;
 }
