@@ -164,6 +164,30 @@ test("the watch command goes on when its node restarts", { tags: "deep" }, async
   expect(await watching).toEqual({ status: 0, out: "1\n2\n", err: "" });
 });
 
+test("the watch command prints a changed set whole, or as a splice", { tags: "deep" }, async () => {
+  const data = await temporaryDirectory();
+  const { url, tokenFile = "" } = (await Daemon.start(data)).ready;
+  const token = (await readFile(tokenFile, "utf8")).trim();
+  const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
+  const add = (item: string): Promise<Response> => {
+    const body = JSON.stringify({ type: "orset", operations: [{ op: "add", args: [item] }] });
+    return fetch(`${url}/v1/groups/s/operations`, { method: "POST", headers, body });
+  };
+  expect(await coppice(["watch", "s", "--data", data])).toMatchObject({ status: 5 });
+  const long = "a".repeat(300);
+  await add(long);
+  const watching = ["--json", "--follow", "--changes", "--splices"].map((flag) =>
+    coppice(["watch", "s", flag, "--count", "2", "--data", data]),
+  );
+  await until(async () =>
+    (await (await fetch(`${url}/v1/metrics`, { headers })).text()).includes("coppice_watchers 4"),
+  );
+  await add("b");
+  const [json = "", ...lines] = (await Promise.all(watching)).map(({ out }) => out.split("\n")[1]);
+  expect(JSON.parse(json)).toEqual({ id: "s", digest: expect.any(String) as string, value: [long, "b"] });
+  expect(lines).toEqual([`s = ["${long}","b"]`, `s = ["${long}","b"]`, 's [] splice 1 0 ["b"]']);
+});
+
 test("a watch of a prefix prints what has changed while it was disconnected", { tags: "deep" }, async () => {
   const data = await temporaryDirectory();
   const daemon = await Daemon.start(data);

@@ -1,5 +1,7 @@
+import { valueFromJson, valueToJson } from "@coppice/crdt";
+import { formatGroupId, parseGroupId } from "@coppice/storage";
 import type { Command } from "commander";
-import type { WatchBody } from "../../http/api.ts";
+import type { PathChange, WatchBody } from "../../http/api.ts";
 import type { Problem } from "../../http/server/problem.ts";
 import { type Client, groupPath } from "../client.ts";
 import {
@@ -12,7 +14,8 @@ import {
   parseCount,
   withConnection,
 } from "../context.ts";
-import { readEvents } from "../../http-client/event-stream.ts";
+import { applyChanges } from "../../http-client/apply-changes.ts";
+import { readEventBatches } from "../../http-client/event-stream.ts";
 import { CliError, EXIT, exitStatus } from "../failure.ts";
 import { display } from "../output.ts";
 import { jsonLine, printable } from "../../printable.ts";
@@ -22,11 +25,15 @@ const RETRY_MS = 500;
 interface WatchOptions extends ClientOptions {
   readonly count?: number;
   readonly changes?: true;
+  readonly splices?: true;
   readonly follow?: true;
   readonly prefix?: string;
 }
 
 type Watched = readonly [event: string, body: WatchBody];
+
+/** What a watch asks the node for, as the name of a parameter. Without one, it gets the whole values of a group that exists. */
+type Form = "splices" | "changes" | "follow" | undefined;
 
 export function watchCommand(program: Command, { streams }: CliContext): void {
   const command = program
@@ -39,6 +46,7 @@ export function watchCommand(program: Command, { streams }: CliContext): void {
     .argument("[id]", "the group, such as counter/views", groupId)
     .option("--count <n>", "exit after this many values, changes or deletions", parseCount)
     .option("--changes", "after the value of a map, print only its changed keys; implies --follow")
+    .option("--splices", "as --changes, and also print only the changed items of sets, lists and logs")
     .option("--follow", "wait for a group that does not exist, and continue after a deletion")
     .option("--prefix <prefix>", "watch all groups below a prefix, including future ones", groupPrefix)
     .addHelpText(
@@ -51,8 +59,7 @@ export function watchCommand(program: Command, { streams }: CliContext): void {
         id === undefined ? "error: missing required argument 'id'" : "error: give a group or --prefix, not both",
       );
     let left = options.count ?? Number.POSITIVE_INFINITY;
-    const events = follow(options, id ?? "");
-    for await (const [event, body] of options.prefix === undefined ? events : withoutResets(events)) {
+    for await (const [event, body] of eventsFor(options, id ?? "")) {
       if (event === "ready") continue;
       if (isFollowing(options))
         streams.out(options.json === true ? jsonLine({ event, ...body }) : linesOf(event, body));
@@ -65,13 +72,57 @@ export function watchCommand(program: Command, { streams }: CliContext): void {
 }
 
 function isFollowing(options: WatchOptions): boolean {
-  return (options.changes ?? options.follow ?? options.prefix) !== undefined;
+  return (options.splices ?? options.changes ?? options.follow ?? options.prefix) !== undefined;
+}
+
+function eventsFor(options: WatchOptions, id: string): AsyncIterable<Watched> {
+  const form = (options.splices && "splices") ?? (options.changes && "changes");
+  if (options.prefix !== undefined) return withoutResets(flat(follow(options, id, form)));
+  return form === undefined ? wholeValues(options, id) : flat(follow(options, id, form));
+}
+
+async function* flat(batches: AsyncIterable<Watched[]>): AsyncGenerator<Watched, void, undefined> {
+  for await (const batch of batches) yield* batch;
+}
+
+/** The values of a group, built from its changes. Those that arrive together make one value, so that printing keeps up. */
+async function* wholeValues(options: WatchOptions, id: string): AsyncGenerator<Watched, void, undefined> {
+  // The events of a plain watch have the id in its usual spelling, and no type.
+  const fields = options.follow ? {} : { id: formatGroupId(parseGroupId(id)), type: undefined };
+  let head: WatchBody | undefined;
+  let value: unknown;
+  let changes: PathChange[] = [];
+  watching: for await (const batch of follow(options, id, "splices")) {
+    for (const [at, [event, { changes: more = [], value: json, ...body }]] of batch.entries()) {
+      // The group is missing or was never written. Only a plain watch tells those apart.
+      if (event === "ready" && head === undefined && !options.follow) break watching;
+      if (event !== "value" && event !== "change") {
+        yield [event, body];
+        continue;
+      }
+      head = { ...head, ...body, ...fields } as WatchBody;
+      if (event === "value") changes = [{ path: [], value: json }];
+      for (const change of more) changes.push(change);
+      if (event === "change" && batch[at + 1]?.[0] === "change") continue;
+      try {
+        if (event === "change") value = applyChanges(value, changes.splice(0), valueFromJson);
+      } catch {
+        // A document can be nested too deeply to be decoded.
+        break watching;
+      }
+      yield ["value", { ...head, value: event === "value" ? json : valueToJson(value) }];
+    }
+  }
+  yield* flat(follow(options, id, options.follow && "follow"));
+}
+
+function changeText({ path, value, removed, index, remove, insert }: PathChange): string {
+  if (insert !== undefined) return `${JSON.stringify(path)} splice ${index} ${remove} ${JSON.stringify(insert)}`;
+  return `${JSON.stringify(path)} ${removed ? "removed" : `= ${JSON.stringify(value)}`}`;
 }
 
 function linesOf(event: string, { id = "", value, changes, detail }: WatchBody): string {
-  const lines = changes?.map(
-    (each) => `${JSON.stringify(each.path)} ${each.removed ? "removed" : `= ${JSON.stringify(each.value)}`}`,
-  );
+  const lines = changes?.map(changeText);
   const whole = event === "value" ? `= ${JSON.stringify(value)}` : detail === undefined ? event : `${event}: ${detail}`;
   return (lines ?? [whole]).map((line) => `${printable(`${id} ${line}`)}\n`).join("");
 }
@@ -95,20 +146,22 @@ async function* withoutResets(events: AsyncIterable<Watched>): AsyncGenerator<Wa
   }
 }
 
-/** The events of a watch. Connects again when the connection is lost, for as long as `--timeout` allows. */
-async function* follow(options: WatchOptions, id: string): AsyncGenerator<Watched, void, undefined> {
+/** The events of a watch, as they arrive together. Connects again when the connection is lost, for as long as `--timeout` allows. */
+async function* follow(options: WatchOptions, id: string, form: Form): AsyncGenerator<Watched[], void, undefined> {
   let last = "";
   let lostAtMs: number | undefined;
   for (;;) {
     try {
       // Found anew each time: a restarted node may serve on another port.
       const client = await connect(options);
-      const stream = await open(client, id, last, options);
+      const stream = await open(client, id, last, options.prefix, form);
       lostAtMs = undefined;
-      for await (const { event, id: digest, data } of readEvents(stream)) {
-        if (event === "error") throw refusal(data);
-        last = digest;
-        yield [event, JSON.parse(data) as WatchBody];
+      for await (const events of readEventBatches(stream)) {
+        const error = events.find(({ event }) => event === "error");
+        const batch = error === undefined ? events : events.slice(0, events.indexOf(error));
+        last = batch.at(-1)?.id ?? last;
+        yield batch.map(({ event, data }) => [event, JSON.parse(data) as WatchBody]);
+        if (error !== undefined) throw refusal(error.data);
       }
     } catch (error) {
       // What is wrong before the first value is reported; afterwards the node is probably restarting.
@@ -133,13 +186,18 @@ async function open(
   client: Client,
   id: string,
   last: string,
-  options: WatchOptions,
+  prefix: string | undefined,
+  form: Form,
 ): Promise<AsyncIterable<Uint8Array>> {
   const query = new URLSearchParams(last === "" ? {} : { after: last });
-  if (options.changes) query.set("changes", "true");
-  if (options.prefix !== undefined) query.set("prefix", options.prefix);
-  else if (options.follow) query.set("follow", "true");
-  const path = `${options.prefix === undefined ? groupPath(id, "/watch") : "/v1/watches"}?${query.toString()}`;
-  const response = await aboutGroup(client, id, () => client.stream(path));
-  return response.body;
+  if (form !== undefined) query.set(form, "true");
+  if (prefix !== undefined) query.set("prefix", prefix);
+  const path = `${prefix === undefined ? groupPath(id, "/watch") : "/v1/watches"}?${query.toString()}`;
+  try {
+    return (await aboutGroup(client, id, () => client.stream(path))).body;
+  } catch (error) {
+    // A node of the last release refuses that parameter.
+    if (form !== "splices" || !(error instanceof CliError) || error.code !== "INVALID_REQUEST") throw error;
+    return await open(client, id, last, prefix, "changes");
+  }
 }
