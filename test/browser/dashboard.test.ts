@@ -259,6 +259,12 @@ describe.skipIf(executable === undefined)(name, () => {
       await photo.mutate((register) => register.set(value));
       await expect.poll(() => page.locator(".json").textContent()).toBe(text);
     }
+    // A long array arrives as splices.
+    const long = Array.from({ length: 100 }, (_, index) => index);
+    for (const value of [long, long.toSpliced(50, 1), [-1, ...long]]) {
+      await photo.mutate((register) => register.set(value));
+      await expect.poll(() => page.locator(".json").textContent()).toBe(JSON.stringify(value, undefined, 2));
+    }
     expect(problems).toEqual([]);
   });
 

@@ -1,3 +1,4 @@
+import { applyChanges } from "./apply-changes.js";
 import { h, setText } from "./dom.js";
 import { ago, bytes, count, ends, plain, span } from "./format.js";
 import { peerName } from "./members.js";
@@ -6,6 +7,32 @@ import { readValue, valueText } from "./values.js";
 
 const VALUE_LENGTH_MAX = 200_000;
 const ACTORS_MAX = 100;
+/** A group may change many times a second. */
+const PAUSE_MS = 100;
+const PAUSE_MS_MAX = 2000;
+const PAUSE_FACTOR = 10;
+
+/** Returns a function that calls `act` at once, or once more after a pause that grows with the time that `act` took. */
+function paced(act) {
+  let isBusy = false;
+  let isDue = false;
+  return async () => {
+    isDue = true;
+    if (isBusy) return;
+    isBusy = true;
+    try {
+      while (isDue) {
+        isDue = false;
+        const start = performance.now();
+        await act();
+        const pauseMs = Math.max(PAUSE_MS, PAUSE_FACTOR * (performance.now() - start));
+        await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, PAUSE_MS_MAX)));
+      }
+    } finally {
+      isBusy = false;
+    }
+  };
+}
 
 export function groupPage(app, id) {
   const path = `v1/groups/${encodeURIComponent(id)}`;
@@ -47,19 +74,10 @@ export function groupPage(app, id) {
   let stream;
   let isClosed = false;
 
-  /** A group may change many times a second: its facts are asked for once at a time, and once more afterwards. */
-  let loading = false;
-  let again = false;
-  async function loadSoon() {
-    again = loading;
-    if (loading) return;
-    loading = true;
-    await load();
-    loading = false;
-    if (again) void loadSoon();
-  }
+  const loadSoon = paced(load);
 
   async function load() {
+    if (isClosed) return;
     try {
       const details = await app.get(`v1/dashboard/groups/${encodeURIComponent(id)}`);
       if (isClosed) return;
@@ -108,28 +126,46 @@ function valueView(id) {
   };
 }
 
-/** Shows the value, now and after each change. */
+/** Shows the value, now and after each change. Returns an object with `close`. */
 function watchValue(path, show, setLive, onChange) {
-  let changes = 0;
-  const stream = new EventSource(`${path}/watch`);
-  stream.addEventListener("value", ({ data }) => {
-    show(readValue(JSON.parse(data).value));
-    setLive("good", changes === 0 ? "Live" : `Live · ${count(changes)} ${changes === 1 ? "change" : "changes"}`);
-    changes++;
+  let stream;
+  let value;
+  let changes = [];
+  let events = 0;
+  const draw = paced(() => {
+    value = applyChanges(value, changes, readValue);
+    changes = [];
+    show(value);
     onChange();
   });
-  stream.addEventListener("deleted", () => {
+  const setGood = () =>
+    setLive("good", events <= 1 ? "Live" : `Live · ${count(events - 1)} ${events === 2 ? "change" : "changes"}`);
+  const receive = ({ type, data }) => {
+    const body = JSON.parse(data);
+    if (type === "value") changes = [{ path: [], value: body.value }];
+    else for (const change of body.changes) changes.push(change);
+    events++;
+    setGood();
+    void draw();
+  };
+  const end = (kind, text) => {
     stream.close();
-    setLive("warn", "Deleted");
-  });
-  stream.addEventListener("error", ({ data }) => {
-    if (data === undefined) setLive("lost", "Not live");
-    else {
-      stream.close();
-      setLive("bad", JSON.parse(data).detail);
-    }
-  });
-  return stream;
+    setLive(kind, text);
+  };
+  const open = (query) => {
+    stream?.close();
+    stream = new EventSource(`${path}/watch${query}`);
+    stream.addEventListener("value", receive);
+    stream.addEventListener("change", receive);
+    // Only a plain watch has a value for a group that was never written.
+    stream.addEventListener("ready", () => (events === 0 ? open("") : setGood()));
+    stream.addEventListener("deleted", () => end("warn", "Deleted"));
+    stream.addEventListener("error", ({ data }) =>
+      data === undefined ? setLive("lost", "Not live") : end("bad", JSON.parse(data).detail),
+    );
+  };
+  open("?splices=true");
+  return { close: () => stream.close() };
 }
 
 function pretty(value) {

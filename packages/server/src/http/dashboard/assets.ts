@@ -3,6 +3,8 @@ import type { FastifyInstance } from "fastify";
 
 /** Beside `src` and `dist`, so found from either. */
 const FOLDER = new URL("../../../dashboard/", import.meta.url);
+/** The page shares this module with the HTTP client. */
+const APPLY_CHANGES = new URL("../dist/http-client/apply-changes.js", FOLDER);
 const TYPES = {
   html: "text/html; charset=utf-8",
   css: "text/css; charset=utf-8",
@@ -54,4 +56,11 @@ export async function assetRoutes(app: FastifyInstance): Promise<void> {
       reply.headers(HEADERS).type(TYPES[type]).send(content),
     );
   }
+  // Read on request, so that a server can run from its sources before they are built.
+  app.get("/dashboard/apply-changes.js", { config: { needs: "nothing", isAsset: true } }, async (_request, reply) =>
+    reply
+      .headers(HEADERS)
+      .type(TYPES.js)
+      .send(await readFile(APPLY_CHANGES)),
+  );
 }
