@@ -3,6 +3,7 @@ import type { PlanOptions } from "../simulation/plan.ts";
 import { ACCESS_BUGS } from "./access-bugs.ts";
 import { ATTACHMENT_BUGS } from "./attachment-bugs.ts";
 import { CRDT_BUGS } from "./crdt-bugs.ts";
+import { DERIVED_BUGS } from "./derived-bugs.ts";
 import { FLEET_BUGS } from "./fleet-bugs.ts";
 import { LIST_BUGS } from "./list-bugs.ts";
 import { MEMBERSHIP_BUGS } from "./membership-bugs.ts";
@@ -203,6 +204,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     test: { file: "packages/server/src/http-client/apply-changes.test.ts", name: "readers hold the value: list" },
   },
   ...CRDT_BUGS,
+  ...DERIVED_BUGS,
   ...LIST_BUGS,
   ...SEALED_BUGS,
   ...ACCESS_BUGS,

@@ -51,9 +51,9 @@ export const CRDT_BUGS: readonly PlantedBug[] = [
   // Types with a model of their own
   bug(
     "a tree loses a node under a removed one",
-    "types/tree",
-    "(parent === id || !all.has(parent))",
-    "parent === id",
+    "types/tree-places",
+    "this.#refuse(place, [id]);",
+    "return;",
     byTest("types/tree", "histories in which placements are passed over read as the oracle says"),
   ),
   bug(
