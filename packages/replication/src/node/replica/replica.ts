@@ -149,8 +149,8 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
   }
 
   /**
-   * Returns the value as frozen plain data, which is the same object until the next change. Inside `mutate`, it
-   * includes the changes so far.
+   * Returns the value as frozen plain data, which is the same object until the next change. After that, its unchanged parts
+   * are still the same objects. Inside `mutate`, it includes the changes so far.
    */
   value(): Value {
     const engine = this.#host.engine();
