@@ -13,6 +13,7 @@ import {
   saveState,
 } from "@coppice/replication";
 import { useCallback, useEffect, useMemo, useRef, useSyncExternalStore } from "react";
+import type { OpenTable } from "../table/open-table.ts";
 import type { Query } from "../table/query.ts";
 
 export { type ForbiddenOptions, type UseClientOptions, useClient, useGroup, useTable } from "./open.ts";
@@ -49,8 +50,14 @@ export function useIsLoading(query: Query<unknown>): boolean {
 
 /** Returns the row with a key, or undefined. */
 export function useRow<Row, Key>(table: RowsByKey<Row, Key>, key: Key): Row | undefined {
-  // Without the changes themselves, which React does not ask for.
-  const subscribe = useCallback((onChange: () => void) => table.subscribe(() => onChange()), [table]);
+  // Every open table has this member. Test doubles need not have it.
+  const open = table as Partial<Pick<OpenTable, "~subscribeRow">>;
+  const subscribe = useCallback(
+    // Without the changes themselves, which React does not ask for.
+    (onChange: () => void) => open["~subscribeRow"]?.(key, onChange) ?? table.subscribe(() => onChange()),
+    // A key of several fields is a new array in each render.
+    [table, Array.isArray(key) ? JSON.stringify(key) : key],
+  );
   const read = (): Row | undefined => table.get(key);
   return useSyncExternalStore(subscribe, read, read);
 }

@@ -1,5 +1,7 @@
 import { checkFunction } from "@coppice/replication/internal";
-import type { Follower, Selection, TableRows } from "./table-rows.ts";
+import type { Bounds } from "../order/range.ts";
+import type { Follower } from "./followers.ts";
+import type { Selection, TableRows } from "./table-rows.ts";
 import type { AnyRow } from "./table-index.ts";
 
 /** A live query, in the form that React's `useSyncExternalStore` accepts. */
@@ -84,13 +86,14 @@ abstract class LiveResult<Result> implements Query<Result>, Follower {
 
   #begin(): void {
     this.#refresh();
-    this.#stops = [this.table.follow(this), this.#loading.onLoaded(() => this.#tellAll())];
+    this.#stops = [this.table.follow(this.selection.order, this), this.#loading.onLoaded(() => this.#tellAll())];
   }
 
   #end(): void {
     this.table.settle();
     for (const stop of this.#stops) stop();
     this.#stops = [];
+    this.hasChanged = false;
     this.#version = this.table.version;
   }
 
@@ -106,6 +109,10 @@ abstract class LiveResult<Result> implements Query<Result>, Follower {
     else this.table.settle();
     return this.result();
   };
+
+  reach(): Bounds {
+    return this.selection.bounds;
+  }
 
   tell(): void {
     if (!this.hasChanged) return;
@@ -136,6 +143,12 @@ abstract class LiveResult<Result> implements Query<Result>, Follower {
   }
 }
 
+/** Up to so many changes are spliced into a result. Each shifts the rows behind it, so more are merged in one pass. */
+const SPLICED_MAX = 32;
+
+/** A place in a result, and the row that comes there; undefined if one leaves it. */
+type Placement = readonly [place: string, row: AnyRow | undefined];
+
 /** The rows of a range, in their order. */
 export class RowsQuery extends LiveResult<readonly AnyRow[]> {
   /** Where each row of the result stands, in the same order. */
@@ -145,6 +158,8 @@ export class RowsQuery extends LiveResult<readonly AnyRow[]> {
   #isShared = false;
   /** With a limit: the last place of which it is known what is up to there; undefined when all is known. */
   #edge: string | undefined;
+  /** What `settle` has to apply. No place occurs twice, because each includes the key of its row. */
+  #placements: Placement[] = [];
 
   protected override build(): void {
     const found = [...this.table.scan(this.selection)];
@@ -162,14 +177,26 @@ export class RowsQuery extends LiveResult<readonly AnyRow[]> {
     return this.#rows;
   }
 
+  override reach(): Bounds {
+    const { bounds, reverse, limit } = this.selection;
+    if (this.#edge === undefined) return bounds;
+    if (limit === 0) return { low: "", high: "" };
+    return reverse ? { low: this.#edge, high: bounds.high } : { low: bounds.low, high: `${this.#edge}\0` };
+  }
+
   override move(key: string, before: AnyRow | undefined, after: AnyRow | undefined): void {
     const { order, bounds, reverse } = this.selection;
     const was = before && order.placeOf(before, key, bounds, reverse);
     const is = after && (before && order.isUnmoved(before, after) ? was : order.placeOf(after, key, bounds, reverse));
     const from = this.filtered(before, was);
     const to = this.filtered(after, is);
-    if (from !== undefined && from !== to) this.#remove(from);
-    if (to !== undefined && after !== undefined) this.#put(to, after);
+    if (from !== undefined && from !== to) this.#place(from, undefined);
+    if (to !== undefined) this.#place(to, after);
+  }
+
+  #place(place: string, row: AnyRow | undefined): void {
+    // What lies behind the edge comes when there is room for it, with all that is there.
+    if (this.#edge === undefined || !this.#isBefore(this.#edge, place)) this.#placements.push([place, row]);
   }
 
   #isBefore(a: string, b: string): boolean {
@@ -188,23 +215,36 @@ export class RowsQuery extends LiveResult<readonly AnyRow[]> {
     return low;
   }
 
-  #remove(place: string): void {
+  #splice([place, row]: Placement): void {
     const index = this.#find(place);
-    if (this.#places[index] !== place) return;
-    this.#places.splice(index, 1);
-    this.#own().splice(index, 1);
+    if (this.#places[index] !== place) {
+      if (row === undefined) return;
+      this.#places.splice(index, 0, place);
+      this.#own().splice(index, 0, row);
+    } else if (row === undefined) {
+      this.#places.splice(index, 1);
+      this.#own().splice(index, 1);
+    } else if (this.#rows[index] !== row) this.#own()[index] = row;
   }
 
-  #put(place: string, row: AnyRow): void {
-    // What lies behind the edge comes when there is room for it, with all that is there.
-    if (this.#edge !== undefined && this.#isBefore(this.#edge, place)) return;
-    const index = this.#find(place);
-    if (this.#places[index] === place) {
-      if (this.#rows[index] !== row) this.#own()[index] = row;
-      return;
+  #merge(placements: Placement[]): void {
+    const [places, rows]: [string[], AnyRow[]] = [[], []];
+    let next = 0;
+    const keepBelow = (end: number): void => {
+      for (; next < end; next++) {
+        places.push(this.#places[next] as string);
+        rows.push(this.#rows[next] as AnyRow);
+      }
+    };
+    for (const [place, row] of placements.sort(([a], [b]) => (this.#isBefore(a, b) ? -1 : 1))) {
+      keepBelow(this.#find(place));
+      if (this.#places[next] === place) next++;
+      if (row === undefined) continue;
+      places.push(place);
+      rows.push(row);
     }
-    this.#places.splice(index, 0, place);
-    this.#own().splice(index, 0, row);
+    keepBelow(this.#places.length);
+    [this.#places, this.#rows, this.#isShared, this.hasChanged] = [places, rows, false, true];
   }
 
   /** The array of rows, to be changed. */
@@ -217,13 +257,16 @@ export class RowsQuery extends LiveResult<readonly AnyRow[]> {
 
   override settle(): void {
     const { limit } = this.selection;
+    const placements = this.#placements;
+    this.#placements = [];
+    if (placements.length > SPLICED_MAX) this.#merge(placements);
+    else for (const placement of placements) this.#splice(placement);
     if (this.#places.length > limit) {
       this.#places.length = limit;
       this.#own().length = limit;
-      this.#edge = this.#places.at(-1) ?? "";
-    } else if (this.#edge !== undefined && this.#places.length < limit) {
-      this.#refill(this.#edge);
     }
+    if (this.#places.length === limit) this.#edge = this.#places.at(-1) ?? "";
+    else if (this.#edge !== undefined) this.#refill(this.#edge);
   }
 
   #refill(edge: string): void {
@@ -251,17 +294,20 @@ export class RowsQuery extends LiveResult<readonly AnyRow[]> {
 export class ReducedQuery<Result> extends LiveResult<Result> {
   readonly #reducer: Reducer<AnyRow, Result>;
   #result: Result;
+  /** The result before the rows that are moving now. Their changes may cancel each other. */
+  #settled: Result;
   #isLost = false;
 
   constructor(table: TableRows, selection: Selection, loading: Loading, reducer: Reducer<AnyRow, Result>) {
     super(table, selection, loading);
     this.#reducer = reducer;
-    this.#result = reducer.initial;
+    this.#result = this.#settled = reducer.initial;
   }
 
   protected override build(): void {
     this.#result = this.#reducer.initial;
     for (const { row } of this.table.scan(this.selection)) this.#result = this.#reducer.add(this.#result, row);
+    this.#settled = this.#result;
   }
 
   protected override result(): Result {
@@ -269,7 +315,6 @@ export class ReducedQuery<Result> extends LiveResult<Result> {
   }
 
   override move(key: string, before: AnyRow | undefined, after: AnyRow | undefined): void {
-    const former = this.#result;
     if (before !== undefined && this.placeOf(before, key) !== undefined) {
       this.#result = this.#reducer.remove(this.#result, before);
       // No subtraction takes back a NaN or an infinity that this row brought in.
@@ -278,13 +323,13 @@ export class ReducedQuery<Result> extends LiveResult<Result> {
     if (after !== undefined && this.placeOf(after, key) !== undefined) {
       this.#result = this.#reducer.add(this.#result, after);
     }
-    if (!Object.is(former, this.#result)) this.hasChanged = true;
   }
 
   override settle(): void {
+    this.hasChanged ||= this.#isLost || !Object.is(this.#settled, this.#result);
+    this.#settled = this.#result;
     if (!this.#isLost) return;
     this.#isLost = false;
-    this.hasChanged = true;
     this.build();
   }
 }

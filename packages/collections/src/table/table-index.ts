@@ -17,6 +17,8 @@ export interface Order {
   readonly keys: OrderedKeys;
   /** The text of a row in a range: of several its first one, or in `reverse` its last. Undefined when it is not in it. */
   placeOf(row: AnyRow, key: string, bounds: Bounds, reverse: boolean): string | undefined;
+  /** All texts of a row. */
+  placesOf(row: AnyRow, key: string): readonly string[];
   /** True only if two versions of a row have the same places. */
   isUnmoved(before: AnyRow, after: AnyRow): boolean;
   /** Whether a row may stand in it more than once. */
@@ -35,6 +37,10 @@ export class KeyOrder implements Order {
 
   isUnmoved(): boolean {
     return true;
+  }
+
+  placesOf(_row: AnyRow, key: string): readonly string[] {
+    return [key];
   }
 
   placeOf(_row: AnyRow, key: string, bounds: Bounds): string | undefined {
@@ -99,6 +105,10 @@ export class TableIndex implements Order {
     } catch {
       return NOWHERE;
     }
+  }
+
+  placesOf(row: AnyRow, key: string): readonly string[] {
+    return this.#texts(row).map((text) => text + key);
   }
 
   placeOf(row: AnyRow, key: string, bounds: Bounds, reverse: boolean): string | undefined {

@@ -5,6 +5,7 @@ import { exactCopyOf } from "../copy-of.ts";
 import { CollectionError } from "../error.ts";
 import { type Bounds, type Range, boundsOf } from "../order/range.ts";
 import { keyOf } from "../order/row-key.ts";
+import { type Follower, Followers } from "./followers.ts";
 import { type AnyRow, KeyOrder, type Order, TableIndex } from "./table-index.ts";
 
 /** An inserted, updated or deleted row. */
@@ -16,16 +17,6 @@ export interface RowChange<Row = unknown, Key = unknown> {
   readonly after: Row | undefined;
   /** `local`: written on this node; `remote`: received from a peer. */
   readonly origin: Origin;
-}
-
-/** What follows the rows of a table, such as the result of a live query. */
-export interface Follower {
-  /** A row has moved on. Order and indexes are as they are after all that moved together. */
-  move(key: string, before: AnyRow | undefined, after: AnyRow | undefined): void;
-  /** Nothing more moves now. */
-  settle(): void;
-  /** Tells whoever waits for changes, if there were any. */
-  tell(): void;
 }
 
 interface NotedChange {
@@ -56,14 +47,14 @@ export class TableRows {
   #originals: WeakMap<AnyRow, AnyRow> | undefined;
   /** Made at the first ordered read. */
   #keyOrder: KeyOrder | undefined;
-  readonly #followers = new Set<Follower>();
+  readonly #followers = new Followers((fn) => this.guard(fn));
   readonly #watchers = new Set<{ readonly fn: (changes: readonly RowChange[]) => void }>();
+  /** Those that watch one row, by its key. Has no empty set. */
+  readonly #rowWatchers = new Map<string, Set<() => void>>();
   /** What followers have not seen yet. */
   #moved = new Map<string, AnyRow | undefined>();
   /** What watchers were not told yet. Kept apart, so that they hear nothing of what was read and then taken back. */
   #changed = new Map<string, NotedChange>();
-  /** Whether followers have seen changes that their subscribers were not told of: a read of one result settles all. */
-  #isUntold = false;
   #isTelling = false;
   /** Tells the operator what a function of the program has thrown where nobody could catch it. */
   readonly report: (error: unknown) => void;
@@ -98,8 +89,9 @@ export class TableRows {
     if (before === undefined) this.#keyOrder?.keys.add(key, key);
     else if (after === undefined) this.#keyOrder?.keys.delete(key);
     for (const index of this.indexes.values()) index.move(key, before, after);
-    if (this.#followers.size > 0 && !this.#moved.has(key)) this.#moved.set(key, before);
-    if (this.#watchers.size > 0 && !this.#changed.has(key)) this.#changed.set(key, { before, origin });
+    if (!this.#followers.isEmpty && !this.#moved.has(key)) this.#moved.set(key, before);
+    const isWatched = this.#watchers.size > 0 || this.#rowWatchers.has(key);
+    if (isWatched && !this.#changed.has(key)) this.#changed.set(key, { before, origin });
     return before;
   }
 
@@ -123,26 +115,12 @@ export class TableRows {
     if (this.#moved.size === 0) return;
     const moved = this.#moved;
     this.#moved = new Map();
-    this.#isUntold = true;
-    for (const [key, before] of moved) {
-      const after = this.rows.get(key);
-      if (before !== after) for (const follower of this.#followers) this.#move(follower, key, before, after);
-    }
-    for (const follower of this.#followers) this.guard(() => follower.settle());
-  }
-
-  /** A filter or a reducer of a program may throw for a row that a peer wrote. */
-  #move(follower: Follower, key: string, before: AnyRow | undefined, after: AnyRow | undefined): void {
-    try {
-      follower.move(key, before, after);
-    } catch (error) {
-      this.report(error);
-    }
+    this.#followers.show(moved, this.rows);
   }
 
   /** Whether `tell` has anything to do. */
   get hasNews(): boolean {
-    return this.#moved.size > 0 || this.#changed.size > 0 || this.#isUntold;
+    return this.#moved.size > 0 || this.#changed.size > 0 || this.#followers.hasUntold;
   }
 
   /** Tells of all that has moved since the last time. What is changed by those who are told is told after that. */
@@ -152,9 +130,8 @@ export class TableRows {
     try {
       while (this.hasNews) {
         this.settle();
-        this.#isUntold = false;
         if (this.#changed.size > 0) this.#tellWatchers();
-        for (const follower of this.#followers) follower.tell();
+        this.#followers.tell();
       }
     } finally {
       this.#isTelling = false;
@@ -163,15 +140,18 @@ export class TableRows {
 
   #tellWatchers(): void {
     const changes: RowChange[] = [];
+    const keys: string[] = [];
     for (const [key, { before, origin }] of this.#changed) {
       const after = this.rows.get(key);
       const row = after ?? before;
       // What was taken back, or came and went, is no change.
-      if (before !== after && row !== undefined)
-        changes.push({ key: keyOf(this.definition, row), before, after, origin });
+      if (before === after || row === undefined) continue;
+      changes.push({ key: keyOf(this.definition, row), before, after, origin });
+      if (this.#rowWatchers.has(key)) keys.push(key);
     }
     this.#changed = new Map();
     if (changes.length > 0) for (const { fn } of this.#watchers) this.guard(() => fn(changes));
+    for (const key of keys) for (const fn of this.#rowWatchers.get(key) ?? []) this.guard(fn);
   }
 
   /** Calls a function of the program, whose failure must not keep others from their turn. */
@@ -190,11 +170,20 @@ export class TableRows {
     return () => void this.#watchers.delete(watcher);
   }
 
-  /** Lets a follower see what moves, from now on; returns how to stop. */
-  follow(follower: Follower): () => void {
+  /** Calls `fn` when one row changes, from now on; returns how to stop. */
+  watchRow(key: string, fn: () => void): () => void {
+    const watchers = this.#rowWatchers.get(key) ?? new Set();
+    const watcher = (): void => fn();
+    this.#rowWatchers.set(key, watchers.add(watcher));
+    return () => {
+      if (watchers.delete(watcher) && watchers.size === 0) this.#rowWatchers.delete(key);
+    };
+  }
+
+  /** Lets a follower see what moves within its reach in an order, from now on; returns how to stop. */
+  follow(order: Order, follower: Follower): () => void {
     this.settle();
-    this.#followers.add(follower);
-    return () => void this.#followers.delete(follower);
+    return this.#followers.add(order, follower);
   }
 
   /** What a range takes. Throws `INVALID_RANGE`. */
