@@ -77,6 +77,7 @@ export {
 } from "./types/validated-register.ts";
 export type { IdRange, Overlap } from "./rebase/rebaser.ts";
 export { AuthoredSize, FIELD_TIMES } from "./trial/authored-size.ts";
+export { entryChanges } from "./trial/entry-changes.ts";
 export { Growth } from "./trial/growth.ts";
 export { onlyRemoves } from "./trial/removals.ts";
 export { Trial, type TrialOutcome, type TrialSubject } from "./trial/trial.ts";

@@ -44,7 +44,11 @@ export function hasWrite(first: Store | undefined, test: (actor: number, seq: nu
 export function completeRemoval(state: KernelState, { path, key }: Target, own: number, seq: number): void {
   const map = mapAtPath(state.root, path);
   if (map === undefined) return;
-  const vector = new Map(state.actors.names.map((_, actor) => [actor, actor === own ? seq - 1 : SEQ_MAX]));
+  const vector = new Map<number, number>();
+  hasWrite(map.children.get(key), (actor) => {
+    vector.set(actor, actor === own ? seq - 1 : SEQ_MAX);
+    return false;
+  });
   applyRemoval(state.actors, map, key, { vector, cancels: observeRows(map.children.get(key)) }, { actor: own, seq });
 }
 

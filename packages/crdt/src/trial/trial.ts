@@ -1,4 +1,4 @@
-// Applies events to a copy of a state, to show what they would change before they are accepted.
+// Applies events to an excerpt of a state, to show what they would change before they are accepted.
 import type { Actor } from "../actor.ts";
 import { Reader } from "../codec.ts";
 import { Applying } from "../kernel/apply.ts";
@@ -8,12 +8,16 @@ import type { AnyNestableType } from "../kernel/kernel-type.ts";
 import { KIND_MVREGISTER, SHAPE_MAP } from "../kernel/kinds.ts";
 import { liveDots } from "../kernel/register.ts";
 import { KernelState } from "../kernel/state.ts";
-import { MapStore, type RegisterDot, type RegisterStore, inChain, isChainAlive } from "../kernel/store.ts";
+import { type MapStore, type RegisterDot, type RegisterStore, inChain, isChainAlive } from "../kernel/store.ts";
 import type { Stamp } from "../type.ts";
 import { type RowMapView, mergedRow } from "../types/row-map.ts";
 import { isEqualValue } from "../value-equality.ts";
+import { readEntry } from "./entry.ts";
+import { Excerpt } from "./excerpt.ts";
+import { ExcerptView } from "./excerpt-view.ts";
 import { type Target, completeRemoval, completeWrite, hasWrite, mapAtPath, registerAt } from "./intent.ts";
 import { findMisfit } from "./misfit.ts";
+import { Twins } from "./twins.ts";
 import { type ActorMapping, copyChain, copyContent } from "../kernel/store-copy.ts";
 
 /**
@@ -44,9 +48,11 @@ export interface TrialOutcome {
 const WHOLE: readonly string[] = [""];
 const same: ActorMapping = (actor) => actor;
 
+const twinsOf = new WeakMap<TrialSubject, Twins>();
+
 /**
- * The original state is never changed. A keyed trial copies only the keys that its events name, so its cost does not depend on
- * the size of the group.
+ * The original state, and what its readers keep, never hold an event of a trial. An event costs its own size, and a flat copy of
+ * each object or array above what it changes. The state may change during a trial only by the events that it has tried.
  *
  * @internal For the other packages of this project.
  */
@@ -54,28 +60,33 @@ export class Trial {
   readonly #subject: TrialSubject;
   readonly #original: KernelState;
   readonly #known: (actor: Actor) => number;
+  readonly #excerpt: Excerpt;
   readonly #copy: KernelState;
-  readonly #copied = new Set<string>();
+  readonly #view: ExcerptView;
   readonly #operations = new Operations();
   readonly #isRows: boolean;
-  /** The rows of the copy. A view is faster than a map with one key. */
-  readonly #rows: RowMapView<unknown> | undefined;
-  readonly #mapping: ActorMapping = (actor) => this.#copy.actors.intern(this.#original.actors.name(actor));
-  /** The whole value after the last event. */
-  #value: unknown;
+  /** Has one row while that is read. A view is faster than the value of a map with one key. */
+  readonly #rows: { readonly map: MapStore; readonly view: RowMapView<unknown> } | undefined;
+  /** The values of the keys that the events have named, after the last one. */
+  readonly #values = new Map<string, unknown>();
 
-  /** @param known returns how many events of an actor the state holds */
+  /**
+   * @param subject trials reuse each other's reads if it is the same object
+   * @param known returns how many events of an actor the state holds
+   */
   constructor(subject: TrialSubject, state: unknown, known: (actor: Actor) => number) {
     const { type, isKeyed } = subject;
     this.#subject = subject;
     this.#original = state as KernelState;
     this.#known = known;
-    this.#copy = new KernelState(type.nesting.kind);
+    this.#excerpt = new Excerpt(this.#original);
+    this.#copy = this.#excerpt.state;
+    const twins = twinsOf.get(subject) ?? new Twins();
+    twinsOf.set(subject, twins);
+    this.#view = new ExcerptView(this.#excerpt, twins);
     this.#isRows = type.name === "rowmap";
-    this.#rows = isKeyed && this.#isRows ? (type.view(this.#copy) as RowMapView<unknown>) : undefined;
-    if (isKeyed) return;
-    copyContent(this.#original.root, this.#copy.root, this.#mapping);
-    this.#value = type.value(this.#copy);
+    const one = isKeyed && this.#isRows ? new KernelState(type.nesting.kind) : undefined;
+    this.#rows = one && { map: one.root as MapStore, view: type.view(one) as RowMapView<unknown> };
   }
 
   /**
@@ -89,17 +100,22 @@ export class Trial {
     operations.clear();
     reader.read(operations);
     const actors = reader.actors.map((actor) => copy.actors.intern(actor));
+    this.#excerpt.take(operations);
+    this.#view.eventBytes = delta.length;
     const { keys, targets, isAssignment, misfit } = this.#survey(reader.actors, at);
     if (misfit !== undefined) return { keys, changes: [], misfit, isAssignment };
-    const before = this.#subject.isKeyed ? keys.map((key) => this.#read(copy, key)) : [this.#value];
+    const before = keys.map((key) => this.get(key));
     const own = actors[0] as number;
     const formerRows = this.#isRows ? targets.map((target) => this.#formerWrites(target)) : [];
     new Applying(copy, operations, at, actors).run();
+    // Reading `before` has shown the named keys, which are outdated again.
+    this.#excerpt.take(operations);
     const isContested = isIntentOnly || targets.some((target) => this.#isContested(target, own, at.seq));
     const meant = isContested ? this.#meant(keys, targets, formerRows, own, at) : undefined;
     const changes: TrialOutcome["changes"][number][] = [];
     for (const [index, key] of keys.entries()) {
-      const [former, merged] = [before[index], (this.#value = this.#read(copy, key))];
+      const [former, merged] = [before[index], this.#read(copy, key)];
+      this.#values.set(key, merged);
       const after = meant === undefined ? merged : this.#read(meant, key);
       if (former !== undefined || after !== undefined) changes.push({ key, before: former, after });
       if (after === undefined && this.#hidesFields(key))
@@ -112,16 +128,16 @@ export class Trial {
 
   /** The value of a key of a map after the events so far. */
   get(key: string): unknown {
-    return this.#read(this.#copied.has(key) ? this.#copy : this.#original, key);
+    return this.#values.has(key) ? this.#values.get(key) : this.#read(this.#copy, key);
   }
 
   /** The keys of a map that may have a value after the events so far. */
   *keys(): Generator<string> {
-    for (const key of (this.#original.root as MapStore).children.keys()) if (!this.#copied.has(key)) yield key;
-    yield* this.#copied;
+    for (const key of (this.#original.root as MapStore).children.keys()) if (!this.#values.has(key)) yield key;
+    yield* this.#values.keys();
   }
 
-  /** Finds what the operations name, and copies it. */
+  /** Finds what the operations name, and takes what a `clear` of the root needs. */
   #survey(
     actors: readonly Actor[],
     at: Stamp,
@@ -140,16 +156,26 @@ export class Trial {
       const isRemoval = kind < 0 && this.#copy.root.shape === SHAPE_MAP;
       const isClear = isRemoval && details?.code === OP_CLEAR;
       isAssignment &&= isWrite && path.keys.length === 0;
-      if (isKeyed && !(isClear && path.keys.length === 0)) named.push(this.#fetch(path.keys[0] ?? key));
+      const clearsRoot = isClear && path.keys.length === 0;
+      if (isKeyed && !clearsRoot) named.push(path.keys[0] ?? key);
+      if (clearsRoot) this.#takeForClear();
       if (isWrite) targets.push({ path, key, kind: kind < 0 ? type.nesting.kind : kind });
       else if (isRemoval && details.code === OP_DELETE) targets.push({ path, key, kind });
       for (const cleared of isClear ? this.#cleared(path, details, actors) : []) {
         targets.push({ path, key: cleared, kind });
-        if (isKeyed && path.keys.length === 0) named.push(this.#fetch(cleared));
+        if (!isKeyed || !clearsRoot) continue;
+        named.push(cleared);
+        this.#excerpt.takeKey(cleared);
       }
     }
     const keys = !isKeyed ? WHOLE : named.length === 1 ? named : [...new Set(named)];
     return { keys, targets, isAssignment, misfit };
+  }
+
+  /** A `clear` relinks every chain of the copy, also where it removes nothing. So no partial map may show one of them. */
+  #takeForClear(): void {
+    if (!this.#subject.isKeyed) return this.#excerpt.takeAll();
+    for (const key of (this.#copy.root as MapStore).children.keys()) this.#excerpt.takeKey(key);
   }
 
   /** An event that replaces writes which have not arrived here would have an effect on other members only. */
@@ -179,24 +205,23 @@ export class Trial {
     return [...keysIn(this.#copy), ...uncopied, ...details.cancels.map(([key]) => key)];
   }
 
-  /** Copies a key of the original, unless that was done. Returns the key. */
-  #fetch(key: string): string {
-    if (this.#copied.has(key)) return key;
-    this.#copied.add(key);
-    const [map, first] = [this.#copy.root as MapStore, (this.#original.root as MapStore).children.get(key)];
-    if (first !== undefined) map.put(key, copyChain(first, map, this.#mapping));
-    return key;
-  }
-
+  /** @param state the copy, or what {@link #meant} has made of it */
   #read(state: KernelState, key: string): unknown {
     const { type, isKeyed } = this.#subject;
-    if (!isKeyed) return type.value(state);
-    if (state === this.#copy && this.#rows !== undefined) return this.#rows.get(key);
-    const first = (state.root as MapStore).children.get(key);
-    if (first === undefined) return undefined;
-    const one = new MapStore(type.nesting.kind, undefined, "");
-    one.put(key, first);
-    return (type.nesting.read(one) as Readonly<Record<string, unknown>>)[key];
+    if (!isKeyed) return type.value(Object.assign(this.#newState(), { root: this.#view.root(state) }));
+    const first = this.#view.chain(state, key);
+    if (this.#rows === undefined || first === undefined) return readEntry(type, key, first);
+    const { map, view } = this.#rows;
+    map.put(key, first);
+    const row = view.get(key);
+    map.children.delete(key);
+    return row;
+  }
+
+  /** An empty state with the actors of the copy. */
+  #newState(): KernelState {
+    const { root, actors } = this.#copy;
+    return Object.assign(new KernelState(root.kind), { actors });
   }
 
   /** The writes of a row before the event. */
@@ -221,8 +246,7 @@ export class Trial {
     at: Stamp,
   ): KernelState {
     const copy = this.#copy;
-    const meant = new KernelState(copy.root.kind);
-    for (const actor of copy.actors.names) meant.actors.intern(actor);
+    const meant = this.#newState();
     if (!this.#subject.isKeyed) copyContent(copy.root, meant.root, same);
     for (const key of this.#subject.isKeyed ? keys : []) {
       const [map, first] = [meant.root as MapStore, (copy.root as MapStore).children.get(key)];
@@ -239,8 +263,7 @@ export class Trial {
   /** Whether the event has changed merged fields of a missing row. They would appear with the next user's insertion. */
   #hidesFields(key: string): boolean {
     if (this.#rows === undefined) return false;
-    const first = (this.#copy.root as MapStore).children.get(key);
-    const fields = inChain(first, this.#copy.root.kind);
+    const fields = inChain(this.#view.chain(this.#copy, key), this.#copy.root.kind);
     const { length, paths, kinds } = this.#operations;
     if (fields === undefined || !isChainAlive(fields)) return false;
     return paths.some((path, index) => index < length && path.keys[0] === key && (kinds[index] as number) >= 0);

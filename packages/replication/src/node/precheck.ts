@@ -1,5 +1,5 @@
 // Runs checks on a node's own writes, so that they fail before a server sees them.
-import { isEqualValue } from "@coppice/crdt";
+import { entryChanges, isEqualValue } from "@coppice/crdt";
 import { validateChecks } from "../clients/access/checks.ts";
 import { type Check, reasonOf } from "../clients/access/permissions/check.ts";
 import type { User } from "../clients/access/permissions/rules.ts";
@@ -21,6 +21,15 @@ export interface PrecheckOptions {
 const OPTIONS: OptionNames<PrecheckOptions> = { user: true, checks: true };
 
 type Entries = Readonly<Record<string, unknown>>;
+
+/** As `entryChanges`, for a whole value. */
+function valueChanges({ type }: Check, engine: GroupEngine): ReturnType<typeof entryChanges> {
+  const before = engine.value(type);
+  return () => {
+    const after = engine.value(type);
+    return isEqualValue(before, after) ? [] : [["", engine.isEmpty ? undefined : before, after]];
+  };
+}
 
 /**
  * Runs checks on this node's own writes to tables and replicas. A refused write throws `WRITE_REFUSED` with the reason as its
@@ -52,15 +61,12 @@ export function precheck(node: BaseNode, options: PrecheckOptions): () => void {
       const found = covering(engine);
       const other = found.find(({ type }) => type.name !== engine.typeName);
       if (other !== undefined) throw invalid(`a check covers this group as type ${other.type.name}`);
-      const values = found.map(({ type }) => engine.value(type));
+      const listers = found.map((check) =>
+        check.isKeyed ? entryChanges(check.type, engine.state) : valueChanges(check, engine),
+      );
       const result = fn(mutator);
-      for (const [index, check] of found.entries()) {
-        const [before, after] = [values[index], engine.value(check.type)];
-        if (check.isKeyed) {
-          for (const key of Object.keys({ ...(before as Entries), ...(after as Entries) }))
-            judge(check, engine, key, (before as Entries)[key], (after as Entries)[key]);
-        } else if (!isEqualValue(before, after)) judge(check, engine, "", engine.isEmpty ? undefined : before, after);
-      }
+      for (const [index, check] of found.entries())
+        for (const [key, before, after] of listers[index]?.() ?? []) judge(check, engine, key, before, after);
       return result;
     },
   };

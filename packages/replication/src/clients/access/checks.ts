@@ -13,8 +13,8 @@ type TypeWith<Value> = CrdtType<any, Value, any, any>;
 const MAP_TYPES: readonly string[] = ["lwwmap", "ormap", "rowmap"];
 
 /**
- * Creates a check of whole values for `access.checks`. Each write copies the group, so use `checkEntries` for large maps.
- * Throws `INVALID_OPTIONS` for a type whose writes cannot be rolled back: Yjs, Automerge, `sealed` and custom types.
+ * Creates a check of whole values for `access.checks`. Each write makes a shallow copy of the value, so use `checkEntries` for large
+ * maps. Throws `INVALID_OPTIONS` for a type whose writes cannot be rolled back: Yjs, Automerge, `sealed` and custom types.
  *
  * @param below the group, and for a tuple all groups below it. Users can create them only with `type`
  */

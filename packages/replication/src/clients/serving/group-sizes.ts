@@ -1,5 +1,5 @@
 // Enforces `userGroupBytesMax`.
-import { type AnyCrdtType, type AnyNestableType, Growth, type Stamp, onlyRemoves, rebaserOf } from "@coppice/crdt";
+import { type AnyCrdtType, Growth, type Stamp, onlyRemoves, rebaserOf } from "@coppice/crdt";
 import { eventsOf } from "../../core/events/run-parts.ts";
 import type { Run } from "../../core/events/run.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
@@ -72,7 +72,7 @@ export class GroupSizes {
       if (isRemoval || this.seemsToFit(engine, total)) return true;
       for (const each of isBuiltIn(type) ? unmeasured.splice(0) : []) {
         if (credit < 0) break;
-        const [before, after] = (growth ??= new Growth(type as AnyNestableType, state)).apply(each.delta, each);
+        const [before, after] = (growth ??= new Growth(state)).apply(each.delta, each);
         const counted = onlyRemoves(state, each.delta, each) ? 0 : each.delta.length;
         const measured = Math.min(counted, after - before);
         total += measured - counted;

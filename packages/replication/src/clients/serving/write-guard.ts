@@ -1,5 +1,13 @@
 // Applies an application's checks and the size limit to the writes of users, whichever way they reach this member.
-import { type Actor, CrdtError, type Dot, type Stamp, type Trial, type TrialOutcome } from "@coppice/crdt";
+import {
+  type Actor,
+  CrdtError,
+  type Dot,
+  type Stamp,
+  type Trial,
+  type TrialOutcome,
+  type TrialSubject,
+} from "@coppice/crdt";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../../core/directory/group.ts";
 import { selectionOf } from "../../core/directory/selections.ts";
@@ -78,6 +86,8 @@ export class WriteGuard {
   readonly #untold = new Set<Group>();
   /** The version at which the checks have accepted a deletion. */
   readonly #deletable = new WeakMap<GroupEngine, number>();
+  /** By the type of a table; see the constructor of `Trial`. */
+  readonly #previewed = new WeakMap<object, TrialSubject>();
 
   constructor(environment: WriteGuardEnvironment) {
     this.#environment = environment;
@@ -121,7 +131,10 @@ export class WriteGuard {
     const changesAs: Parameters<Preview>[1] = (type, version) => {
       const changes = new Map<string, unknown>();
       if (hasUnknownType || type.name !== typeName) return changes;
-      const trial = new check.Trial({ type, isKeyed: true, version }, state, (actor) => vector.get(actor));
+      let subject = this.#previewed.get(type);
+      if (subject === undefined || subject.version !== version)
+        this.#previewed.set(type, (subject = { type, isKeyed: true, version }));
+      const trial = new check.Trial(subject, state, (actor) => vector.get(actor));
       for (const event of eventsOfAll(runs)) {
         if (vector.covers(event.actor, event.seq)) continue;
         const outcome = trial.apply(event.delta, event, false);

@@ -1,6 +1,5 @@
 // Records the writes of an account in a group, and finds what is left of them.
 import {
-  type AnyNestableType,
   AuthoredSize,
   FIELD_TIMES,
   Growth,
@@ -111,7 +110,7 @@ export function growthOf(engine: GroupEngine, authorship: Authorship): (event: W
   const coming = new Authorship(0);
   const overlap: Overlap = (writer, from, to) =>
     authorship.overlap(writer, from, to) || coming.overlap(writer, from, to);
-  const growth = new Growth(type as AnyNestableType, state, (part) => new AuthoredSize(typeName, part, overlap).bytes);
+  const growth = new Growth(state, (part) => new AuthoredSize(typeName, part, overlap).bytes);
   let encoded = 0;
   return (event) => {
     const most = onlyRemoves(state, event.delta, event) ? 0 : event.delta.length;
