@@ -2,6 +2,7 @@
 import * as Y from "yjs";
 import { Writer } from "../codec.ts";
 import type { ValueId } from "../rebase/rebaser.ts";
+import { markItem } from "./yjs-changes.ts";
 
 type Struct = Y.Item | Y.GC;
 
@@ -66,6 +67,7 @@ export function forgetLostKeys(doc: Y.Doc, state: Uint8Array): void {
       if (!(item instanceof Y.Item) || item.parentSub === null || !(item.parent instanceof Y.AbstractType)) continue;
       if (!item.deleted || item.parent._item?.deleted === true) continue;
       item.parent._map.delete(item.parentSub);
+      markItem(item);
       item.gc(store, true);
     }
   }

@@ -1,5 +1,7 @@
 /** The XML of a Yjs fragment, in the form that Yjs gives it. Yjs escapes nothing, so a user's text would pass for markup. */
 import * as Y from "yjs";
+import { type Derivation, derive } from "../derived/derived.ts";
+import { type Content, contentOf } from "./yjs-changes.ts";
 
 interface Span {
   readonly insert: unknown;
@@ -8,11 +10,22 @@ interface Span {
 
 const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" };
 
+const MARKUP: Derivation<Content<Y.XmlText | Y.XmlFragment>, string> = {
+  build({ of: node }) {
+    if (node instanceof Y.XmlText) return (node.toDelta() as readonly Span[]).map(formatted).join("");
+    const content = markupOfAll(node.toArray());
+    return node instanceof Y.XmlElement ? element(node.nodeName.toLowerCase(), node.getAttributes(), content) : content;
+  },
+};
+
 export function markupOf(node: unknown): string {
-  if (node instanceof Y.XmlText) return (node.toDelta() as readonly Span[]).map(formatted).join("");
-  if (!(node instanceof Y.XmlFragment)) return escaped(node, /[&<>]/g);
-  const content = node.toArray().map(markupOf).join("");
-  return node instanceof Y.XmlElement ? element(node.nodeName.toLowerCase(), node.getAttributes(), content) : content;
+  const isKept = node instanceof Y.XmlText || node instanceof Y.XmlFragment;
+  return isKept ? derive(contentOf(node), MARKUP) : escaped(node, /[&<>]/g);
+}
+
+/** `join` would copy the characters of the unchanged nodes, and keep another copy for each level. */
+export function markupOfAll(nodes: readonly unknown[]): string {
+  return nodes.reduce<string>((markup, node) => markup + markupOf(node), "");
 }
 
 /** Each format is an element. The first by name is the outermost. */

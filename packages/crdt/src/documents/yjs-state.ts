@@ -5,6 +5,7 @@ import { CrdtError } from "../error.ts";
 import type { DocumentWatcher, Transaction } from "../type.ts";
 import { tooDeep } from "./nesting.ts";
 import { filledStamps, requiredVersion, tooOld } from "./versions.ts";
+import { markTransaction } from "./yjs-changes.ts";
 import { keepAsSent } from "./yjs-content.ts";
 import { refuseForeignRoots, refuseForeignTransaction } from "./yjs-copies.ts";
 import { deleteWithoutOverflow, nestsTooDeeply } from "./yjs-nesting.ts";
@@ -98,6 +99,8 @@ export class YjsState {
     const listen = (): void => void doc.on("update", onUpdate);
     // Yjs encodes a transaction only for listeners of `update`, at a cost for each client: a remote one is spared that.
     const beforeUpdate = (change: Y.Transaction): void => {
+      // `keepAsSent` has just replaced the content of a local transaction.
+      markTransaction(change, change.origin !== REMOTE);
       if (change.origin !== REMOTE) return listen();
       this.#touch(change, this.#applying?.touched);
       if (doc._observers.get("update")?.size === 1) doc.off("update", onUpdate);
@@ -166,6 +169,7 @@ export class YjsState {
     // What an observer writes is already part of the update of the transaction that it observes.
     if (origin === REMOTE || doc._transactionCleanups.length > 1 || checked.has(change)) return;
     if (!nestsTooDeeply(doc, beforeState)) return;
+    markTransaction(change, true);
     rollBack(change, { clocks: beforeState });
     change.afterState = beforeState;
     const error = tooDeep();
@@ -293,6 +297,7 @@ export class YjsState {
         } catch (cause) {
           error = malformed("Yjs refuses an update", cause);
         }
+        markTransaction(change, true);
         rollBack(change, savepoint);
         for (const [name, root] of [...doc.share].slice(roots))
           if (root.constructor === Y.AbstractType) doc.share.delete(name);

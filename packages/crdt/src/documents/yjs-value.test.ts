@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import * as Y from "yjs";
-import { plainValue, readUndeclared } from "./yjs-value.ts";
+import { readRoots } from "./yjs-value.ts";
+
+const readUndeclared = (doc: Y.Doc): unknown => readRoots(doc, undefined);
 
 /** A document of the same content in which nobody has asked for a shared type. */
 function received(doc: Y.Doc): Y.Doc {
@@ -76,5 +78,5 @@ test("the text, attributes and names of XML do not pass for markup", () => {
   const link = `<bold><link class="a" href=${quoted}>${text}</link></bold>`;
   const xml = `<paragraph ${name}="1" title=${quoted}>${link}!<${name}></${name}>${text}</paragraph>`;
   expect(readUndeclared(received(doc))).toEqual({ page: xml, nested: { page: xml } });
-  expect(plainValue(doc.getXmlFragment("page"))).toBe(xml);
+  expect(readRoots(doc, new Map([["page", doc.getXmlFragment("page")]]))).toEqual({ page: xml });
 });
