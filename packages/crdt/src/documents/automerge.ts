@@ -21,8 +21,11 @@ import type { CrdtType, Stamp, Transaction } from "../type.ts";
 import { losers } from "./automerge-clash.ts";
 import { limitAutomergeChanges, limitAutomergeDraft } from "./automerge-nesting.ts";
 import { isInOrder } from "./automerge-order.ts";
+import { spareAt } from "./automerge-spare.ts";
 import { changesFor, readHashes, summaryOf, writeHashes } from "./automerge-summary.ts";
+import { KeptValue, findPart } from "./automerge-value.ts";
 import { limitedActor } from "./nesting.ts";
+import { withParts } from "./value-parts.ts";
 
 const VERSION = 1;
 const DIFFERENCE = 2;
@@ -55,7 +58,14 @@ const BATCH_EVENTS_MAX = 2000;
  * The bytes of heap and WebAssembly memory, as measured with Automerge 3.5 for text, rows, keys and single keystrokes. An operation
  * takes 5 to 170 if it was loaded, and 170 to 540 if it was applied since.
  */
-const MEMORY = { document: 12_000, change: 160, loadedOperation: 48, appliedOperation: 300, savedByte: 3 };
+const MEMORY = {
+  document: 12_000,
+  change: 160,
+  loadedOperation: 48,
+  appliedOperation: 300,
+  spareOperation: 6,
+  savedByte: 3,
+};
 
 /** Events that were applied in one call, before the engine has passed them. */
 interface Batch {
@@ -68,6 +78,12 @@ interface Batch {
   touched?: Set<string>;
 }
 
+/** The last changes of a document, so many, which follow `heads`. */
+interface TakenBack {
+  readonly heads: A.Heads;
+  readonly count: number;
+}
+
 /**
  * The document of a group. Automerge's documents are values: each change makes another one. Of a change that the library
  * refuses it may have kept a part, and then fails whenever it meets that; so what the document was made of is kept beside
@@ -77,8 +93,13 @@ interface Batch {
  * before all of them have come takes the others back.
  */
 class AutomergeState<T> {
+  /** From the first read of the value on. */
+  kept: KeptValue | undefined;
   #doc: A.Doc<T>;
   #batch: Batch | undefined;
+  #takenBack: TakenBack | undefined;
+  /** From the first rollback on: see automerge-spare.ts. */
+  #spare: A.Doc<T> | undefined;
   /** So many events are applied one by one, because their batch was refused or taken back. */
   #singles = 0;
   #saved: Uint8Array | undefined;
@@ -100,17 +121,19 @@ class AutomergeState<T> {
     return (this.#memoryBytes =
       MEMORY.document +
       MEMORY.change * numChanges +
+      (this.#spare === undefined ? 0 : MEMORY.change * numChanges + MEMORY.spareOperation * numOps) +
       MEMORY.loadedOperation * this.#loadedOperations +
       MEMORY.appliedOperation * (numOps - this.#loadedOperations) +
       MEMORY.savedByte * ((this.#saved?.length ?? 0) + this.#sinceBytes));
   }
 
   get doc(): A.Doc<T> {
+    if (this.#takenBack !== undefined) this.#rewind(this.#takenBack);
     const batch = this.#batch;
     if (batch === undefined) return this.#doc;
     this.#batch = undefined;
     this.#singles = batch.deltas.length - batch.passed;
-    this.takeBack(batch.heads, batch.changes);
+    this.#rewind({ heads: batch.heads, count: batch.changes });
     if (batch.passed > 0) take(this, batch.deltas.slice(0, batch.passed).flatMap(readChanges));
     return this.#doc;
   }
@@ -126,7 +149,7 @@ class AutomergeState<T> {
     try {
       for (const delta of upcoming) if (deltas.push(delta) === BATCH_EVENTS_MAX) break;
       if (deltas.length < 2) return;
-      const [events, heads] = [deltas.map(readChanges), A.getHeads(this.#doc)];
+      const [events, heads] = [deltas.map(readChanges), A.getHeads(this.doc)];
       const isLimited = limitedActor(this) !== undefined;
       if (isInOrder(events))
         this.#batch = { deltas, heads, changes: take(this, events.flat(), isLimited).length, passed: 0 };
@@ -166,10 +189,15 @@ class AutomergeState<T> {
     return changes;
   }
 
-  /** Removes the last changes, so many, which follow `heads`. */
+  /** Removes the last changes, so many, which follow `heads`. It takes effect at the next use, once for all calls until then. */
   takeBack(heads: A.Heads, count: number): void {
-    // A document cannot be taken back.
-    this.doc = A.clone(A.view(this.doc, heads), { actor: A.getActorId(this.doc) });
+    this.#takenBack = { heads, count: count + (this.#takenBack?.count ?? 0) };
+  }
+
+  #rewind({ heads, count }: TakenBack): void {
+    this.#takenBack = undefined;
+    this.#spare = spareAt(this.#doc, heads, this.#spare);
+    this.doc = A.clone(this.#spare, { actor: A.getActorId(this.#doc) });
     // Saved meanwhile, with them.
     if (count > this.#since.length) {
       this.save();
@@ -374,19 +402,6 @@ function load<T>(body: Uint8Array): A.Doc<T> {
   }
 }
 
-/** Plain data, apart from the document: what a reader may keep. */
-function plain<T>(doc: A.Doc<T>): T {
-  const copy = A.toJS(doc);
-  freeze(copy);
-  return copy;
-}
-
-function freeze(value: unknown): void {
-  if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return;
-  for (const item of Object.values(value)) freeze(item);
-  Object.freeze(value);
-}
-
 /**
  * Returns the type of an Automerge document. In `mutate`, call `change` as you would `Automerge.change`. An exception
  * rolls the callback back.
@@ -425,7 +440,10 @@ export function automergeDoc<T extends object = Record<string, unknown>>(): Crdt
     summary: ({ doc }) => summaryOf(doc),
     encodeFor: encodeDifference,
     decode: (body) => new AutomergeState(load<T>(body), body.slice(1)),
-    value: ({ doc }) => plain(doc),
+    value: withParts(
+      (state: AutomergeState<T>) => (state.kept ??= new KeptValue()).read(state.doc) as T,
+      ({ doc }, path) => findPart(doc, path),
+    ),
     // `save` is not canonical; the heads name all changes by their hashes.
     canonical: ({ doc }, writer) => {
       for (const hash of [...A.getHeads(doc)].sort()) writer.string(hash);
