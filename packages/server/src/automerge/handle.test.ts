@@ -41,6 +41,28 @@ it(
   },
 );
 
+it("a listener gets the former document itself, or a view of it after a rollback", async () => {
+  await using node = await createNode({});
+  const replica = await node.open("page", type);
+  await replica.mutate((page) => void page.change(initialContent));
+  const handle = new AutomergeHandle(replica);
+  const befores: A.Doc<Page>[] = [];
+  handle.on("change", ({ patchInfo }) => befores.push(patchInfo.before));
+  const first = handle.doc();
+  handle.change((draft) => A.splice(draft, ["text"], 0, 0, "A "));
+  expect(befores[0]).toBe(first);
+  const refused = (): void =>
+    void replica.mutate((page) => {
+      page.change((draft) => draft.tags.pop());
+      throw new Error("refused");
+    });
+  expect(refused).toThrow("refused");
+  handle.change((draft) => draft.tags.push("last"));
+  const before = befores[1] as A.Doc<Page>;
+  expect(befores.map((each) => A.toJS(each).text)).toEqual(["Title", "A Title"]);
+  expect(A.diff(before, A.getHeads(before), A.getHeads(handle.doc()))[0]).toMatchObject({ action: "insert" });
+});
+
 it("a client without its server's answer stores initial content only with an edit, and so hides no existing text", async () => {
   const network = createMemoryNetwork();
   const access = { identify: (id: string) => ({ id, rules: { write: [["pages"]] } }) };

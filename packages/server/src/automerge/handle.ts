@@ -134,7 +134,7 @@ export class AutomergeHandle<T> {
       const former = heads;
       heads = A.getHeads(doc);
       if (heads.join() === former.join()) return;
-      const steps = A.hasHeads(doc, former) ? this.#steps(former, doc) : replacement(A.view(shown, former), doc);
+      const steps = A.hasHeads(doc, former) ? this.#steps(shown, former, doc) : replacement(A.view(shown, former), doc);
       shown = doc;
       for (const { before, after, patches } of steps)
         listener({ handle: this, doc: after, patches, patchInfo: { before, after, source: "change" } });
@@ -153,8 +153,11 @@ export class AutomergeHandle<T> {
     this.#stops.delete(listener);
   }
 
-  #steps(former: A.Heads, doc: A.Doc<T>): Step<T>[] {
-    const [before, patches] = [A.view(doc, former), A.diff(doc, former, A.getHeads(doc))];
+  /** @param shown the document when it had the heads `former` */
+  #steps(shown: A.Doc<T>, former: A.Heads, doc: A.Doc<T>): Step<T>[] {
+    // A view builds the whole document. It is needed only if the document was built again, since `shown` then lacks the new changes.
+    const before = A.getBackend(shown) === A.getBackend(doc) ? shown : A.view(doc, former);
+    const patches = A.diff(doc, former, A.getHeads(doc));
     const replaced = patches.flatMap(({ action, path }) => (action === "put" && path.length === 1 ? path : []));
     const hidden = hiddenKeys(former, doc, replaced as string[]);
     if (hidden.length === 0) return [{ before, after: doc, patches }];
