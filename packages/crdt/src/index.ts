@@ -105,4 +105,5 @@ export { refreshRow, refreshingRows, summarizeRows } from "./types/row-refresh.t
 export { keyCollector } from "./types/changed-keys.ts";
 export { ValuePaths } from "./types/value-paths.ts";
 export { deleteKey } from "./delete-key.ts";
+export { documentPart } from "./documents/value-parts.ts";
 export { keptResult } from "./derived/derived.ts";

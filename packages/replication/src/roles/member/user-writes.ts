@@ -1,5 +1,5 @@
 // The writes that a gateway makes for users: over HTTP, and from editors.
-import { type AnyCrdtType, type Transaction, ValuePaths, refreshingRows } from "@coppice/crdt";
+import { type AnyCrdtType, type Transaction, ValuePaths, documentPart, refreshingRows } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId } from "@coppice/storage";
 import type { Group } from "../../core/directory/group.ts";
 import type { Accounts, DocumentBytes } from "./accounts/accounts.ts";
@@ -76,10 +76,12 @@ export class UserWrites {
     return replica.value();
   }
 
-  /** The part of the value at a path. Builds only that part of a map. Throws `MEMORY_SHORT`. */
+  /** The part of the value at a path. Builds only that part of a map or a document. Throws `MEMORY_SHORT`. */
   valueAt(replica: AnyReplica, path: readonly string[]): unknown {
     const { state } = Replica.host(replica).engine();
-    const found = path.length === 0 ? undefined : ValuePaths.of(replica.type, state)?.find(path);
+    const { type } = replica;
+    const found =
+      path.length === 0 ? undefined : (ValuePaths.of(type, state)?.find(path) ?? documentPart(type, state, path));
     if (found?.isLarge === true) this.#admission?.checkValue(known(this.#driver, replica.id));
     let value = found === undefined ? this.wholeValue(replica) : found.read();
     for (const key of found?.rest ?? path) {

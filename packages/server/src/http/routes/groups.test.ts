@@ -1,5 +1,7 @@
 import { gzipSync } from "node:zlib";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { automergeDoc } from "../../automerge/index.ts";
+import { yjsDoc } from "../../yjs/index.ts";
 import { type Served, TOKEN, serve } from "../gateway.test-support.ts";
 import type { GroupPageBody } from "../api.ts";
 
@@ -84,6 +86,24 @@ test("reads a value, or a part of it", async () => {
   expect(await read("?key=big")).toEqual({ $bigint: "9007199254740993" });
   expect(await read("?key=constructor")).toBeNull();
   expect(await read("?key=a&key=b&key=length&key=x")).toBeNull();
+});
+
+test("reads a part of a document without its whole value", async () => {
+  const [yjs, automerge] = [yjsDoc(), automergeDoc()];
+  const served = await serve({ types: [yjs, automerge] }, { types: [yjs, automerge] });
+  const cards = [{ title: "first" }, { title: "second" }];
+  const replica = await served.node.open("y", yjs);
+  await replica.mutate(({ doc }) => doc.getArray("cards").push(cards));
+  await (await served.node.open("a", automerge)).mutate((page) => page.change((doc) => void (doc["cards"] = cards)));
+  using value = vi.spyOn(Object.getPrototypeOf(replica) as typeof replica, "value");
+  for (const id of ["y", "a"]) {
+    const read = async (query: string): Promise<unknown> =>
+      (await served.call("GET", `/v1/groups/${id}/value?key=cards${query}`)).body;
+    expect(await read("")).toMatchObject({ value: cards });
+    expect(await read("&key=1&key=title")).toMatchObject({ value: "second" });
+    expect(await read("&key=2&key=title")).toMatchObject({ value: null });
+  }
+  expect(value).not.toHaveBeenCalled();
 });
 
 test("a conditional read answers 304 until something changes", async () => {
