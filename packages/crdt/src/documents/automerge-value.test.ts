@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { seeds } from "../../../../scripts/seeds.mjs";
 import { Random, createReplicas, syncAll } from "../testing/index.ts";
 import { automergeDoc } from "./automerge.ts";
-import { Results, checkPart, described, partsOf } from "./kept-values.test-support.ts";
+import { Results, checkPart, described, partsOf, replaced } from "./kept-values.test-support.ts";
 
 type Doc = Record<string, unknown>;
 
@@ -81,7 +81,7 @@ function run(seed: number): void {
     expect(described(value)).toBe(described(fresh));
     results.add(value);
     const objects = objectsOf(value, fresh);
-    for (const [name, object] of objects) if (former.has(name)) expect(object, name).toBe(former.get(name));
+    expect(replaced(former, objects)).toEqual([]);
     former = objects;
     if (random.chance(0.9)) return;
     for (const part of results.spoil(value, random))
@@ -90,7 +90,8 @@ function run(seed: number): void {
   const rollBack = (before: () => void): void => {
     const [heads, right] = [A.getHeads(a.state.doc), described(freshValue(a))];
     expect(() => write(a, random, () => [before(), refuse()])).toThrow("refused");
-    if (random.chance(0.5)) expect([A.getHeads(a.state.doc), described(freshValue(a))]).toEqual([heads, right]);
+    if (random.chance(0.5)) return;
+    expect([A.getHeads(a.state.doc), described(freshValue(a))]).toEqual([heads, right]);
   };
   const steps = [
     () => write(a, random),

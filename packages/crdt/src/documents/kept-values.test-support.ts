@@ -36,7 +36,12 @@ export function checkPart(type: AnyCrdtType, state: unknown, right: unknown, ran
   const [known] = random.pick([...partsOf(right)]);
   const path = known.length > 0 && random.chance(0.7) ? known : [...known, random.pick(["a", "0", "01", "length"])];
   const part = documentPart(type, state, path);
-  expect(described(at(part?.read(), part?.rest ?? [])), path.join("/")).toBe(described(at(right, path)));
+  expect([path, described(at(part?.read(), part?.rest ?? []))]).toEqual([path, described(at(right, path))]);
+}
+
+/** The names that both maps have, with different objects. */
+export function replaced(former: ReadonlyMap<string, unknown>, objects: ReadonlyMap<string, unknown>): string[] {
+  return [...objects.keys()].filter((name) => former.has(name) && former.get(name) !== objects.get(name));
 }
 
 /** The results of earlier reads. */

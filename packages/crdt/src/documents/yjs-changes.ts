@@ -36,9 +36,20 @@ export class Content<Of extends object = object> implements Source {
 }
 
 /** The mark for an insertion or deletion in a sequence. A key of a map that equals a mark only causes a needless read. */
-export const SEQUENCE = "\0sequence";
-/** The mark for a change within an item of a sequence. */
-const WITHIN = "\0within";
+export const SEQUENCE = "\0";
+
+/** The mark for a change within a shared type that stands in a sequence. */
+function markOf({ id }: Y.Item): string {
+  return `${id.client} ${id.clock}`;
+}
+
+/** The shared type for which such a mark stands, unless it was rolled back or collected. */
+export function markedChild({ store }: Y.Doc, mark: string): unknown {
+  const [client = 0, clock = Number.NaN] = mark.split(" ").map(Number);
+  if (!(clock >= 0 && clock < Y.getState(store, client))) return undefined;
+  const { content } = Y.getItem(store, Y.createID(client, clock)) as Partial<Y.Item>;
+  return content instanceof Y.ContentType ? content.type : undefined;
+}
 
 const contents = new WeakMap<object, Content>();
 /** Other documents have nothing to mark. */
@@ -86,7 +97,7 @@ function markSince(change: Y.Transaction, clocks: Savepoint["clocks"], deletions
       if (!(item.content instanceof Y.ContentAny || item.content instanceof Y.ContentBinary)) return;
       // A program may take an object out of the document, change it, and write it again.
       for (const value of item.content.getContent().slice(Math.max(0, clock - item.id.clock)))
-        contents.delete(value as object);
+        if (contents.delete(value as object)) contentOf(item.parent as Shared).kept = undefined;
     });
   }
   for (const [client, ranges] of change.deleteSet.clients)
@@ -116,7 +127,7 @@ export function markItem(item: Y.Item, reached: Set<Shared> = new Set()): void {
   for (let at: Y.Item | null = item; at?.parent instanceof Y.AbstractType; at = at.parent._item) {
     const parent = at.parent as Shared;
     const content = contents.get(parent);
-    if (content !== undefined) markChanged(content, at.parentSub ?? (at === item ? SEQUENCE : WITHIN));
+    if (content !== undefined) markChanged(content, at.parentSub ?? (at === item ? SEQUENCE : markOf(at)));
     if (reached.has(parent)) return;
     reached.add(parent);
   }

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import * as Y from "yjs";
 import { seeds } from "../../../../scripts/seeds.mjs";
 import { Random, createReplicas, syncAll } from "../testing/index.ts";
-import { Results, checkPart, described } from "./kept-values.test-support.ts";
+import { Results, checkPart, described, replaced } from "./kept-values.test-support.ts";
 import { documentPart } from "./value-parts.ts";
 import { contentOf } from "./yjs-changes.ts";
 import { type YjsShape, applyYjsUpdate, yjsDoc } from "./yjs.ts";
@@ -170,7 +170,7 @@ function run(seed: number, shape: YjsShape | undefined, isPassive: boolean): voi
     expect(described(value)).toBe(described(freshValue(a)));
     results.add(value);
     const objects = objectsOf(doc, value);
-    for (const [name, object] of objects) if (former.has(name)) expect(object, name).toBe(former.get(name));
+    expect(replaced(former, objects)).toEqual([]);
     former = objects;
     if (random.chance(0.9)) continue;
     for (const part of results.spoil(value, random))

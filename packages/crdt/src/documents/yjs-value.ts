@@ -9,7 +9,7 @@ import { type Derivation, derive, lend } from "../derived/derived.ts";
 import { isBytes } from "../realm.ts";
 import { type Fields, frozenRecord, hasSameItems } from "./frozen-copies.ts";
 import type { ValuePart } from "./value-parts.ts";
-import { type Content, type Entries, SEQUENCE, type Shared, beginRead, contentOf } from "./yjs-changes.ts";
+import { type Content, type Entries, SEQUENCE, type Shared, beginRead, contentOf, markedChild } from "./yjs-changes.ts";
 import { markupOf, markupOfAll } from "./yjs-markup.ts";
 
 /** The roots that a type declares, by name. Undefined stands for all roots of the document. */
@@ -50,7 +50,7 @@ export function findPart(doc: Y.Doc, declared: DeclaredRoots, path: readonly str
 function inferredValue(root: Shared): unknown {
   const { kind } = sequenceOf(root);
   if (kind === "none") return root._map.size > 0 ? derive(contentOf(root), ENTRIES).value : undefined;
-  return kind === "array" ? derive(contentOf(root), ITEMS) : derive(contentOf(root), INFERRED_STRING);
+  return kind === "array" ? derive(contentOf(root), ITEMS).value : derive(contentOf(root), INFERRED_STRING);
 }
 
 /** Plain data of what stands in a document. A document within it is one of its own, and reads as `null`. */
@@ -60,7 +60,7 @@ function plainValue(item: unknown): unknown {
   if (item instanceof Y.XmlFragment || item instanceof Y.XmlText) return markupOf(item);
   const content = contentOf(item as Shared);
   if (item instanceof Y.Map) return derive(content, ENTRIES).value;
-  return item instanceof Y.Array ? derive(content, ITEMS) : derive(content, TEXT);
+  return item instanceof Y.Array ? derive(content, ITEMS).value : derive(content, TEXT);
 }
 
 const DATA: Derivation<Content, unknown> = { build: ({ of }) => lend(copyOf(of)) };
@@ -126,16 +126,47 @@ function itemsOf(type: Shared): unknown[] {
   return Y.Array.prototype.toArray.call(type);
 }
 
-/** Items have no keys, so each change visits all of them. Those that are unchanged return their kept copies. */
-const ITEMS: Derivation<Content<Shared>, readonly unknown[]> = {
+/** The items of an array as Yjs has them, and their copies. */
+interface Items {
+  readonly items: readonly unknown[];
+  readonly value: readonly unknown[];
+}
+
+/** Each changed child is searched among the items. For more changes than this, visiting all items is faster. */
+const CHILD_CHANGES_MAX = 100;
+
+const ITEMS: Derivation<Content<Shared>, Items> = {
   build(content) {
-    const { kind, items } = sequenceOf(content.of);
-    // A writer may have taken an array for a text.
-    const values = (kind === "text" ? itemsOf(content.of) : items).map(plainValue);
-    if (content.items === undefined || !hasSameItems(values, content.items)) content.items = Object.freeze(values);
-    return content.items;
+    const items = itemsOf(content.of);
+    return keepItems(content, items, items.map(plainValue));
+  },
+  update(former, content, changed) {
+    if (changed.length > CHILD_CHANGES_MAX) return undefined;
+    const items = changed.includes(SEQUENCE) ? itemsOf(content.of) : former.items;
+    const values = items === former.items ? [...former.value] : valuesAfter(former, items);
+    for (const mark of changed) {
+      const child = markedChild(content.of.doc as Y.Doc, mark);
+      const index = child === undefined ? -1 : items.indexOf(child);
+      if (index >= 0) values[index] = plainValue(child);
+    }
+    return keepItems(content, items, values);
   },
 };
+
+/** Most items are where they were, counted from the start or from the end. */
+function valuesAfter(former: Items, items: readonly unknown[]): unknown[] {
+  const shift = former.items.length - items.length;
+  return items.map((item, index) => {
+    if (typeof item !== "object") return item;
+    if (item === former.items[index]) return former.value[index];
+    return item === former.items[index + shift] ? former.value[index + shift] : plainValue(item);
+  });
+}
+
+function keepItems(content: Content, items: readonly unknown[], values: unknown[]): Items {
+  if (content.items === undefined || !hasSameItems(values, content.items)) content.items = Object.freeze(values);
+  return { items, value: content.items };
+}
 
 /** Each key that comes or goes moves the later ones in memory. For more changes than this, sorting all keys is faster. */
 const KEY_CHANGES_MAX = 1000;
