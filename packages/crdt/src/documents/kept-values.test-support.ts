@@ -1,5 +1,5 @@
 // Checks the values that a document has returned over time.
-import { expect } from "vitest";
+import { assert, expect } from "vitest";
 import { isBytes, isDate } from "../realm.ts";
 import type { Random } from "../testing/index.ts";
 import type { AnyCrdtType } from "../type.ts";
@@ -53,7 +53,7 @@ export class Results {
   }
 
   checkUnchanged(): void {
-    for (const [value, text] of this.#described) expect(described(value)).toBe(text);
+    for (const [value, text] of this.#described) assert.strictEqual(described(value), text);
   }
 
   /**
