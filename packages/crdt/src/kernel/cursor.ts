@@ -14,7 +14,9 @@ import {
   createStore,
   detach,
   inChain,
+  isAlive,
   markKey,
+  marks,
 } from "./store.ts";
 
 /** Throws if a write at or below a cursor is not allowed. */
@@ -22,7 +24,7 @@ export type Guard = (cursor: Cursor) => void;
 
 /**
  * A place in a state, whether or not something is there now: the root, or the child of a kind under a key. It looks
- * its store up each time, so it stays right when the store is removed and made again.
+ * its store up again after any change, so it stays right when the store is removed and made again.
  */
 export class Cursor {
   declare readonly state: KernelState;
@@ -37,6 +39,9 @@ export class Cursor {
   /** Whether a key below may get a value of a second type. */
   mixesTypes: (() => boolean) | undefined = undefined;
   readonly #depth: number;
+  /** The guards and the path of one operation each look for the same stores. */
+  #found: Store | undefined = undefined;
+  #foundAt = -1;
 
   constructor(
     state: KernelState,
@@ -74,8 +79,16 @@ export class Cursor {
 
   find(): Store | undefined {
     if (this.parent === undefined) return this.state.root;
+    if (this.#found !== undefined && this.#foundAt === marks.count) return this.#found;
     const map = this.parent.find() as MapStore | undefined;
-    return inChain(map?.children.get(this.key), this.kind);
+    this.#foundAt = marks.count;
+    return (this.#found = inChain(map?.children.get(this.key), this.kind));
+  }
+
+  /** Whether a reader sees something here. */
+  get isAlive(): boolean {
+    const store = this.find();
+    return store !== undefined && isAlive(store);
   }
 
   /** The store, made if need be together with the maps above it; a rollback takes it off again. */

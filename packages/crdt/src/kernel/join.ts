@@ -1,4 +1,3 @@
-import { markChanged } from "../derived/derived.ts";
 import type { VersionVector } from "../vector.ts";
 import { findRow } from "./counter.ts";
 import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, SHAPE_REGISTER } from "./kinds.ts";
@@ -22,6 +21,8 @@ import {
   inChain,
   isLiveRow,
   markIrregular,
+  markKey,
+  marks,
 } from "./store.ts";
 
 /**
@@ -51,6 +52,8 @@ export function joinDecoded(
   if (state.root.shape !== SHAPE_MAP) join.stores(state.root, theirs.root, theirs.scope);
   else if (isBlank) takeOver(state.root, theirs.root as MapStore, touched);
   else join.maps(state.root, theirs.root as MapStore, theirs.scope, touched);
+  // A store of cancelled rows may have gone without a mark.
+  marks.count++;
   if (join.uncancelled.size > 0) state.uncancelled = join.uncancelled;
 }
 
@@ -105,7 +108,7 @@ class Join {
     this.#chain(map, key, theirs, scope);
     if (this.#changed) touched?.add(key);
     // A key with only cancelled rows goes without a change that readers see.
-    if (map.kept !== undefined && (this.#changed || !map.children.has(key))) markChanged(map, key);
+    if (this.#changed || !map.children.has(key)) markKey(map, key);
     this.#changed ||= hasChangedBefore;
   }
 

@@ -240,8 +240,12 @@ export class MapStore implements Source {
   }
 }
 
+/** Counts the joins, and the calls of {@link markKey}, in all states. While it stands still, no store has left its place. */
+export const marks: { count: number } = { count: 0 };
+
 /** Tells what readers have derived from a map, and from all above it, that something under `key` has changed. */
 export function markKey(map: MapStore, key: string): void {
+  marks.count++;
   for (let at: MapStore | undefined = map, under = key; at !== undefined; under = at.key, at = at.parent) {
     if (at.kept !== undefined) markChanged(at, under);
   }

@@ -60,8 +60,12 @@ export function rightsIn(map: MapStore, actors: ActorTable, actor: Actor): numbe
     const counter = counterAt(map, key);
     return rowValue(counter && findRow(counter, index));
   };
+  const { children } = map;
+  const earned = own(ADDED) - own(TAKEN);
+  // Most counters have no transfers.
+  if (children.size === Number(children.has(ADDED)) + Number(children.has(TAKEN))) return earned;
   const received = readCounter(counterAt(map, HANDED + actor)) - readCounter(counterAt(map, RECLAIMED + actor));
-  return own(ADDED) - own(TAKEN) + (derive(map, TRANSFERS).byActor.get(index) ?? 0) + received;
+  return earned + (derive(map, TRANSFERS).byActor.get(index) ?? 0) + received;
 }
 
 /** The rights of each actor that has any. */

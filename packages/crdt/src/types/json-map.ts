@@ -145,8 +145,8 @@ class JsonMapCursor implements JsonMapMutator {
 }
 
 /** An object and a value replace each other. Any other type is hidden from this one, so its writer cannot mean to replace it. */
-function guardStep({ parent, key }: Cursor): void {
-  checkKey(parent as Cursor, key, KIND_MAP, KIND_LWW);
+function guardStep(at: Cursor): void {
+  if (!at.isAlive) checkKey(at.parent as Cursor, at.key, KIND_MAP, KIND_LWW);
 }
 
 function isRecord(data: unknown): data is JsonMapValue {
@@ -180,10 +180,7 @@ function removeValueAbove(place: Cursor, top: Cursor): void {
   if (listBody(place.find()) !== undefined) {
     throw new TypeError(`${JSON.stringify(key)} is a list: change its elements with list(path).at(index)`);
   }
-  const map = parent.find() as MapStore | undefined;
-  if (liveChild(map, key, KIND_MAP) === undefined && liveChild(map, key, KIND_LWW) !== undefined) {
-    removeKey(parent, key);
-  }
+  if (!place.isAlive && liveChild(parent.find() as MapStore | undefined, key, KIND_LWW)) removeKey(parent, key);
 }
 
 /** Removes the values, written by others at the same time, that objects on the way to `place` hid until they went. */

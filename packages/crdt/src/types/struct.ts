@@ -37,16 +37,33 @@ export function checkFields(fields: unknown): void {
   throw new TypeError(`the fields must be an object of types, such as { total: gCounter }, not ${String(fields)}`);
 }
 
-function bindFields(fields: readonly (readonly [string, AnyNestableType])[], cursor: Cursor): object {
-  const bound: object = Object.create(null) as object;
-  for (const [field, { nesting }] of fields) {
-    let mutator: unknown;
-    Object.defineProperty(bound, field, {
-      enumerable: true,
-      get: () => (mutator ??= nesting.bind(cursor.child(field, nesting.kind, guardChild))),
-    });
+/** The mutator or view of a struct. It inherits nothing, so no name of a field is special. */
+class BoundFields {
+  readonly #cursor: Cursor;
+  readonly #mutators: unknown[] = [];
+
+  private constructor(cursor: Cursor) {
+    this.#cursor = cursor;
   }
-  return Object.freeze(bound);
+
+  static {
+    Reflect.deleteProperty(Object.setPrototypeOf(BoundFields.prototype, null) as object, "constructor");
+  }
+
+  /** All objects of one struct share their getters, and therefore their hidden class, which makes them several times as fast. */
+  static binder(fields: readonly (readonly [string, AnyNestableType])[]): (cursor: Cursor) => object {
+    const getters = fields.map(([field, { nesting }], index): [string, PropertyDescriptor] => {
+      function get(this: BoundFields): unknown {
+        return (this.#mutators[index] ??= nesting.bind(this.#cursor.child(field, nesting.kind, guardChild)));
+      }
+      return [field, { enumerable: true, get }];
+    });
+    return (cursor) => {
+      const bound = new BoundFields(cursor);
+      for (const [field, getter] of getters) Object.defineProperty(bound, field, getter);
+      return Object.freeze(bound);
+    };
+  }
 }
 
 /**
@@ -78,7 +95,7 @@ export function struct<const Fields extends StructFields>(
     "struct",
     {
       kind: KIND_MAP,
-      bind: (cursor) => bindFields(list, cursor) as StructMutator<Fields> & StructView<Fields>,
+      bind: BoundFields.binder(list) as (cursor: Cursor) => StructMutator<Fields> & StructView<Fields>,
       read: (store) => read(store) as StructValue<Fields>,
       part,
       hasFixedKeys: true,

@@ -61,8 +61,8 @@ export function checkKey(parent: Cursor, key: string, kind: number, twin: number
 }
 
 /** The guard of a child of a map. */
-export function guardChild({ parent, key, kind }: Cursor): void {
-  checkKey(parent as Cursor, key, kind);
+export function guardChild(at: Cursor): void {
+  if (!at.isAlive) checkKey(at.parent as Cursor, at.key, at.kind);
 }
 
 /** The guard of the body of a list or a capped counter. */
