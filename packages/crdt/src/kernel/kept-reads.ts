@@ -40,9 +40,7 @@ export function recordReader<Item>(
       const item = read(map, key);
       if (!isUnchanged(item, itemIn(former, key))) items.set(key, item);
     }
-    if (items.size === 0) return former;
-    // A loop over known keys is five times as fast as `Object.assign`, and gives the order of a fresh read.
-    return recordOf(keysOf(map), (key) => (items.has(key) ? (items.get(key) as Item) : itemIn(former, key)));
+    return items.size === 0 ? former : patchedRecord(former, keysOf(map), items);
   };
   const derivation: Derivation<MapStore, Items<Item>> = { build, update };
   const [nothing, blank] = [{ kept: undefined, size: 0 }, { build: () => build(undefined) }];
@@ -61,6 +59,28 @@ function isUnchanged(item: unknown, former: unknown): boolean {
   if (Array.isArray(former) && former.length > COMPARED_LENGTH_MAX) return false;
   const [parts, formerParts] = [Object.entries(item).flat(), Object.entries(former as object).flat()];
   return parts.length === formerParts.length && parts.every((part, index) => Object.is(part, formerParts[index]));
+}
+
+/** A loop over known keys is five times as fast as `Object.assign`, and gives the order of a fresh read. */
+function patchedRecord<Item>(
+  former: Items<Item>,
+  keys: Iterable<string>,
+  items: ReadonlyMap<string, Item | typeof ABSENT>,
+): Items<Item> {
+  const record = Object.create(null) as Record<string, unknown>;
+  let size = 0;
+  for (const key of keys) {
+    const item = former[key];
+    // Looking each key up in `items` would double the time.
+    if (item === undefined && !(key in former) && !items.has(key)) continue;
+    record[key] = item;
+    size++;
+  }
+  for (const [key, item] of items) {
+    if (item !== ABSENT) record[key] = item;
+    else if (key in record && delete record[key]) size--;
+  }
+  return size === 0 ? NO_KEYS : (Object.freeze(record) as Items<Item>);
 }
 
 function itemIn<Item>(record: Items<Item>, key: string): Item | typeof ABSENT {
