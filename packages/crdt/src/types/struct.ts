@@ -37,33 +37,30 @@ export function checkFields(fields: unknown): void {
   throw new TypeError(`the fields must be an object of types, such as { total: gCounter }, not ${String(fields)}`);
 }
 
-/** The mutator or view of a struct. It inherits nothing, so no name of a field is special. */
-class BoundFields {
-  readonly #cursor: Cursor;
-  readonly #mutators: unknown[] = [];
+const PLACE = Symbol("place");
 
-  private constructor(cursor: Cursor) {
-    this.#cursor = cursor;
-  }
+interface BoundFields {
+  readonly [PLACE]: { readonly cursor: Cursor; readonly mutators: unknown[] };
+}
 
-  static {
-    Reflect.deleteProperty(Object.setPrototypeOf(BoundFields.prototype, null) as object, "constructor");
-  }
+/** No name of a field is special, as with the prototype `null`. That would make V8 store each object as a hash table. */
+const INHERITS_NOTHING: object = /* @__PURE__ */ Object.create(null) as object;
 
-  /** All objects of one struct share their getters, and therefore their hidden class, which makes them several times as fast. */
-  static binder(fields: readonly (readonly [string, AnyNestableType])[]): (cursor: Cursor) => object {
-    const getters = fields.map(([field, { nesting }], index): [string, PropertyDescriptor] => {
-      function get(this: BoundFields): unknown {
-        return (this.#mutators[index] ??= nesting.bind(this.#cursor.child(field, nesting.kind, guardChild)));
-      }
-      return [field, { enumerable: true, get }];
-    });
-    return (cursor) => {
-      const bound = new BoundFields(cursor);
-      for (const [field, getter] of getters) Object.defineProperty(bound, field, getter);
-      return Object.freeze(bound);
-    };
-  }
+/** All mutators of one struct share their getters, and therefore their hidden class, which makes them faster to create. */
+function binderOf(fields: readonly (readonly [string, AnyNestableType])[]): (cursor: Cursor) => object {
+  const getters = fields.map(([field, { nesting }], index): [string, PropertyDescriptor] => {
+    function get(this: BoundFields): unknown {
+      const { cursor, mutators } = this[PLACE];
+      return (mutators[index] ??= nesting.bind(cursor.child(field, nesting.kind, guardChild)));
+    }
+    return [field, { enumerable: true, get }];
+  });
+  return (cursor) => {
+    const bound = Object.create(INHERITS_NOTHING) as object;
+    Object.defineProperty(bound, PLACE, { value: { cursor, mutators: [] } });
+    for (const [field, getter] of getters) Object.defineProperty(bound, field, getter);
+    return Object.freeze(bound);
+  };
 }
 
 /**
@@ -95,7 +92,7 @@ export function struct<const Fields extends StructFields>(
     "struct",
     {
       kind: KIND_MAP,
-      bind: BoundFields.binder(list) as (cursor: Cursor) => StructMutator<Fields> & StructView<Fields>,
+      bind: binderOf(list) as (cursor: Cursor) => StructMutator<Fields> & StructView<Fields>,
       read: (store) => read(store) as StructValue<Fields>,
       part,
       hasFixedKeys: true,
