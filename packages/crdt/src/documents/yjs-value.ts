@@ -6,6 +6,7 @@
  */
 import * as Y from "yjs";
 import { type Derivation, derive, lend } from "../derived/derived.ts";
+import { firstIndex } from "../first-index.ts";
 import { isBytes } from "../realm.ts";
 import { type Fields, frozenRecord, hasSameItems } from "./frozen-copies.ts";
 import type { ValuePart } from "./value-parts.ts";
@@ -190,12 +191,7 @@ const ENTRIES: Derivation<Content<Shared>, Entries> = {
 
 /** Returns whether the entry has changed. */
 function updateEntry({ keys, items }: Entries, type: Shared, key: string): boolean {
-  let index = 0;
-  for (let end = keys.length; index < end;) {
-    const middle = (index + end) >>> 1;
-    if ((keys[middle] as string) < key) index = middle + 1;
-    else end = middle;
-  }
+  const index = firstIndex(keys.length, (at) => (keys[at] as string) >= key);
   const [had, has, item] = [keys[index] === key, hasEntry(type, key), plainValue(entryOf(type, key))];
   if (had === has && (!has || Object.is(items[index], item))) return false;
   keys.splice(index, had ? 1 : 0, ...(has ? [key] : []));
