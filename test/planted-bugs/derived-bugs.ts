@@ -13,8 +13,8 @@ const bug = (name: string, file: string, find: string, replace: string, test = V
 });
 
 export const DERIVED_BUGS: readonly PlantedBug[] = [
-  bug("a rollback marks nothing", "kernel/cursor", "transaction.onRollback(markKey, map, key);", ""),
-  bug("a join misses a key that goes unseen", "kernel/join", " || !map.children.has(key)", ""),
+  bug("the rollback of an increment marks nothing", "kernel/cursor", "transaction.onRollback(markKey, map, key);", ""),
+  bug("a join misses a key that goes unseen", "kernel/join", " || map.size !== size", ""),
   bug("changed bytes are not noticed", "derived/loans", "return sum;", "return length;"),
   bug("a move keeps an outdated refusal", "types/tree-places", "places.push(other);", ";", PLACES),
 ];

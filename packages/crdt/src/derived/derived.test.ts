@@ -177,6 +177,9 @@ function run(seed: number): void {
       () => (syncAll(writers), writer.collect(writer.vector)),
     ];
     const action = r.pick([...single, ...several]);
+    const countKeys = (): number =>
+      ((writer.state.root as MapStore).children.get("counts") as MapStore | undefined)?.size ?? 0;
+    const keysBefore = countKeys();
     writer.touched.clear();
     action();
     if (before === undefined) continue;
@@ -184,9 +187,12 @@ function run(seed: number): void {
     const after = writer.value();
     expect(isDeepStrictEqual(structuredClone(before), copy), "an earlier read has changed").toBe(true);
     if (single.includes(action)) expectShared(before, after);
+    // A map that loses most of its keys gives its result up to free the memory, even if those had only cancelled rows.
+    if (keysBefore > 2 * countKeys() + 32) writer.touched.add("counts");
     const untouched = (Object.keys(fields) as (keyof typeof fields)[]).filter((field) => !writer.touched.has(field));
     // A read within a write that is rolled back has replaced the kept objects.
-    expect(untouched.filter((field) => after[field] !== before[field] && action !== several[2])).toEqual([]);
+    const copied = untouched.filter((field) => after[field] !== before[field] && action !== several[2]);
+    expect(copied, `seed ${seed}, step ${step}, action ${several.indexOf(action)}`).toEqual([]);
     if (r.chance(0.3)) spoil(after, r);
   }
 }

@@ -103,12 +103,12 @@ class Join {
   }
 
   #key(map: MapStore, key: string, theirs: Store | undefined, scope: Scope | undefined, touched?: Set<string>): void {
-    const hasChangedBefore = this.#changed;
+    const [hasChangedBefore, size] = [this.#changed, map.size];
     this.#changed = false;
     this.#chain(map, key, theirs, scope);
     if (this.#changed) touched?.add(key);
     // A key with only cancelled rows goes without a change that readers see.
-    if (this.#changed || !map.children.has(key)) markKey(map, key);
+    if (this.#changed || map.size !== size) markKey(map, key);
     this.#changed ||= hasChangedBefore;
   }
 

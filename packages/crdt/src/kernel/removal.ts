@@ -183,18 +183,20 @@ export function clearMap(cursor: Cursor): boolean {
     writeKey(delta, key);
     writeCancels(cursor, delta, inner, own);
   }
-  const before = map.children;
+  const { children: before, kept } = map;
   transaction.onRollback(() => {
-    map.children = before;
+    Object.assign(map, { children: before, kept });
     if (before.size > 0) reattachMap(map);
   });
-  map.children = new Map();
+  const children = new Map<string, Store>();
   for (const [key, first] of before) {
     cursor.recorder?.removed(cursor, key, first);
     const remains = tombstones(first, map, { actor: own, seq: transaction.seq });
-    if (remains !== undefined) map.children.set(key, remains);
-    noteChange(transaction, map, key);
+    if (remains !== undefined) children.set(key, remains);
   }
+  Object.assign(map, { children, kept: undefined });
+  // The map has no results left, so any key serves to mark the maps above.
+  noteChange(transaction, map, "");
   if (map.children.size > 0) markIrregular(map);
   prune(map);
   cursor.open.endOperation(delta, map);
