@@ -231,9 +231,17 @@ describe("derived values", () => {
     const read = keptResult(() => map?.value());
     const first = read();
     expect(read()).toBe(first);
+    // Libraries tell a date by its prototype, and compare its enumerable properties.
+    expect([Object.getPrototypeOf(first?.["k7"]), Object.keys(first?.["k7"] ?? [0])]).toEqual([Date.prototype, []]);
     first?.["k7"]?.setHours(30);
     expect(read()?.["k7"]).toStrictEqual(new Date(7));
     expect(read()?.["k8"]).toBe(first?.["k8"]);
+    map?.mutate((dates) => dates.set("new", new Date(1)));
+    for (const time of [2, 3]) {
+      map?.value();
+      map?.value()["new"]?.setTime(time);
+      expect(map?.value()["new"]).toStrictEqual(new Date(1));
+    }
   });
 
   it("keep nothing of a migration that a caller could change", () => {

@@ -4,27 +4,30 @@ import { isBytes, isDate } from "../realm.ts";
 /** What a date weighs, and bytes beyond their length: about the memory that a loan holds. */
 export const LOAN_WEIGHT = 64;
 
-/** Loans up to this weight are compared at each read. */
+/** Loans up to this weight are compared at each read, and their dates are not watched. */
 const LIGHT_WEIGHT = 64 * LOAN_WEIGHT;
 
-/** Counts the calls of setters on all lent dates. While it stands still, many dates need no comparison. */
+/** Counts the calls of setters on all watched dates. While it stands still, those need no comparison. */
 let dateWrites = 0;
 
-/** The prototype of lent dates. It inherits `constructor`, so they still equal other dates in strict comparisons. */
-const LENT_DATE: object = /* @__PURE__ */ countingPrototype();
+const COUNTING_SETTERS = /* @__PURE__ */ countingSetters();
 
-function countingPrototype(): object {
-  const prototype = Object.create(Date.prototype) as object;
-  for (const name of Object.getOwnPropertyNames(Date.prototype)) {
-    if (!name.startsWith("set")) continue;
+function countingSetters(): (readonly [name: string, PropertyDescriptor])[] {
+  const names = Object.getOwnPropertyNames(Date.prototype).filter((name) => name.startsWith("set"));
+  return names.map((name) => {
     const setter = Reflect.get(Date.prototype, name) as (...parts: number[]) => number;
     function value(this: Date, ...parts: number[]): number {
       dateWrites++;
       return setter.apply(this, parts);
     }
-    Object.defineProperty(prototype, name, { value, configurable: true, writable: true });
-  }
-  return prototype;
+    return [name, { value, configurable: true, writable: true }];
+  });
+}
+
+/** Gives a date setters of its own, which are not enumerable. Another prototype would be cheaper, but libraries compare that. */
+function watch(date: Date): void {
+  if (!Object.hasOwn(date, "setTime"))
+    for (const [name, setter] of COUNTING_SETTERS) Reflect.defineProperty(date, name, setter);
 }
 
 /** One date or byte array, and its fingerprint when it was handed out. */
@@ -39,12 +42,14 @@ export class Loans {
   /** The part of `weight` that is bytes. Only a comparison shows that bytes have changed. */
   bytesWeight = 0;
   readonly #items: (Loan | Loans)[] = [];
+  /** The dates in so many of the first items are watched, and were intact at `#comparedAt`. */
+  #watched = 0;
   #comparedAt = dateWrites;
 
   /** Adds every date and byte array in plain data that was just copied. */
   addAll(data: unknown): void {
     if (typeof data !== "object" || data === null) return;
-    if (isDate(data)) this.#add(Object.setPrototypeOf(data, LENT_DATE) as Date, 0);
+    if (isDate(data)) this.#add(data, 0);
     else if (isBytes(data)) this.#add(data, LOAN_WEIGHT + data.length);
     else for (const item of Object.values(data)) this.addAll(item);
   }
@@ -57,21 +62,29 @@ export class Loans {
 
   /** Adds the loans of a part. */
   include(part: Loans): void {
-    this.#items.push(part);
+    // A part that keeps changing would otherwise be compared several times in each read.
+    if (this.#items.at(-1) === part) this.#watched = Math.min(this.#watched, this.#items.length - 1);
+    else this.#items.push(part);
     this.weight += part.weight;
     this.bytesWeight += part.bytesWeight;
   }
 
-  /** Whether nothing was changed. Bytes are compared only up to a weight. */
-  areIntact(bytesWeightMax: number): boolean {
+  /**
+   * Whether nothing was changed. Bytes are compared only up to a weight. Watching a date takes as long as a thousand comparisons, so
+   * it begins only here, and only among many.
+   */
+  areIntact(bytesWeightMax: number, watchesDates: boolean = this.weight > LIGHT_WEIGHT): boolean {
+    const items = this.#items;
     const skipsBytes = this.bytesWeight === 0 || this.bytesWeight > bytesWeightMax;
-    if (skipsBytes && this.weight > LIGHT_WEIGHT && this.#comparedAt === dateWrites) return true;
-    for (const item of this.#items) {
-      const isIntact =
-        item instanceof Loans ? item.areIntact(Infinity) : Object.is(fingerprintOf(item.lent), item.fingerprint);
-      if (!isIntact) return false;
+    const first = skipsBytes && this.#comparedAt === dateWrites ? this.#watched : 0;
+    for (let index = first; index < items.length; index++) {
+      const item = items[index] as Loan | Loans;
+      if (item instanceof Loans) {
+        if (!item.areIntact(Infinity, watchesDates)) return false;
+      } else if (!Object.is(fingerprintOf(item.lent), item.fingerprint)) return false;
+      else if (watchesDates && !ArrayBuffer.isView(item.lent)) watch(item.lent);
     }
-    this.#comparedAt = dateWrites;
+    if (watchesDates) [this.#watched, this.#comparedAt] = [items.length, dateWrites];
     return true;
   }
 }
@@ -83,11 +96,17 @@ const WORDS_FROM = 256;
 function fingerprintOf(lent: Date | Uint8Array): number {
   if (!ArrayBuffer.isView(lent)) return lent.getTime();
   const { length } = lent;
-  const words = length < WORDS_FROM || lent.byteOffset % 4 !== 0 ? 0 : length >>> 2;
+  const words = length < WORDS_FROM || lent.byteOffset % 4 !== 0 ? 0 : 2 * (length >>> 3);
   let sum = length;
   if (words > 0) {
     const view = new Int32Array(lent.buffer, lent.byteOffset, words);
-    for (let at = 0; at < words; at++) sum = mixed(sum, view[at] as number);
+    // The processor computes two sums at once.
+    let other = 0;
+    for (let at = 0; at < words; at += 2) {
+      sum = mixed(sum, view[at] as number);
+      other = mixed(other, view[at + 1] as number);
+    }
+    sum = mixed(sum, other);
   }
   for (let at = 4 * words; at < length; at++) sum = mixed(sum, lent[at] as number);
   return sum;

@@ -6,9 +6,10 @@
  */
 import * as A from "@automerge/automerge";
 import { type Derivation, type Source, derive, lend, markChanged } from "../derived/derived.ts";
+import { hasSameItems } from "../derived/same-items.ts";
 import { isBytes, isDate } from "../realm.ts";
 import { isEqualValue } from "../value-equality.ts";
-import { type Fields, frozenRecord, hasSameItems } from "./frozen-copies.ts";
+import { type Fields, frozenRecord } from "./frozen-copies.ts";
 import type { ValuePart } from "./value-parts.ts";
 
 type Place = string | number;

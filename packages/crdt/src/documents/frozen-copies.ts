@@ -1,4 +1,4 @@
-// The frozen objects and arrays in the value of a document.
+// The frozen objects in the value of a document.
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -12,10 +12,4 @@ export function frozenRecord(keys: readonly string[], items: readonly unknown[])
     else record[key] = value;
   }
   return Object.freeze(record);
-}
-
-export function hasSameItems(a: readonly unknown[], b: readonly unknown[]): boolean {
-  if (a.length !== b.length) return false;
-  for (let index = 0; index < a.length; index++) if (!Object.is(a[index], b[index])) return false;
-  return true;
 }

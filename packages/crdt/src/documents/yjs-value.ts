@@ -6,9 +6,10 @@
  */
 import * as Y from "yjs";
 import { type Derivation, derive, lend } from "../derived/derived.ts";
+import { frozenItems, hasSameItems } from "../derived/same-items.ts";
 import { firstIndex } from "../first-index.ts";
 import { isBytes } from "../realm.ts";
-import { type Fields, frozenRecord, hasSameItems } from "./frozen-copies.ts";
+import { type Fields, frozenRecord } from "./frozen-copies.ts";
 import type { ValuePart } from "./value-parts.ts";
 import { type Content, type Entries, SEQUENCE, type Shared, beginRead, contentOf, markedChild } from "./yjs-changes.ts";
 import { markupOf, markupOfAll } from "./yjs-markup.ts";
@@ -165,7 +166,7 @@ function valuesAfter(former: Items, items: readonly unknown[]): unknown[] {
 }
 
 function keepItems(content: Content, items: readonly unknown[], values: unknown[]): Items {
-  if (content.items === undefined || !hasSameItems(values, content.items)) content.items = Object.freeze(values);
+  content.items = frozenItems(values, content.items);
   return { items, value: content.items };
 }
 

@@ -1,5 +1,6 @@
 // The value of a list: a frozen array, in which only the changed elements are read again.
 import { type Derivation, derive } from "../derived/derived.ts";
+import { frozenItems } from "../derived/same-items.ts";
 import { type KeyedItems, NO_ITEMS, type PlacedItem, patchedItems } from "../kernel/kept-reads.ts";
 import type { MapStore } from "../kernel/store.ts";
 import { elementOfKey } from "./list-format.ts";
@@ -19,10 +20,11 @@ export function listReader<Element>(
   read: (body: MapStore, id: string) => Element,
 ): (body: MapStore | undefined) => readonly Element[] {
   const derivation: Derivation<MapStore, ListValue<Element>> = {
-    build(body) {
+    build(body, former) {
       const order = ListOrder.of(body);
       const keys = order.ids(0, Infinity);
-      return { order, elements: { keys, items: Object.freeze(keys.map((id) => read(body, id))) } };
+      const items = keys.map((id) => read(body, id));
+      return { order, elements: { keys, items: frozenItems(items, former?.elements.items) } };
     },
     update(held, body, changed) {
       const order = ListOrder.of(body);

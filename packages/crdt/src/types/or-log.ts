@@ -1,5 +1,6 @@
 import { type HybridTime, unixMs } from "../clock.ts";
 import { type Derivation, derive, markChanged } from "../derived/derived.ts";
+import { frozenItems } from "../derived/same-items.ts";
 import type { Cursor } from "../kernel/cursor.ts";
 import { NO_ITEMS } from "../kernel/kept-reads.ts";
 import type { NestableType } from "../kernel/kernel-type.ts";
@@ -99,7 +100,11 @@ function updated(held: LogValue, log: LogStore): LogValue {
 }
 
 const LOG_VALUE: Derivation<LogStore, LogValue> = {
-  build: (log) => updated({ entries: [], values: NO_ITEMS }, log),
+  build(log, former) {
+    const entries = [...visibleEntries(log)];
+    const values = entries.map(({ value }) => reveal(value));
+    return { entries, values: frozenItems<unknown>(values, former?.values) };
+  },
   update: updated,
 };
 

@@ -1,5 +1,6 @@
 // The value of a tree: frozen nodes, of which only the changed ones and those above them are made again.
 import { type Derivation, derive } from "../derived/derived.ts";
+import { frozenItems } from "../derived/same-items.ts";
 import { NO_ITEMS } from "../kernel/kept-reads.ts";
 import { KIND_LWW } from "../kernel/kinds.ts";
 import { reveal } from "../kernel/register.ts";
@@ -39,9 +40,9 @@ function show(map: MapStore, isWhole: boolean): Nodes {
 
 function showNode(place: Place, value: unknown, below: readonly Place[] | undefined): void {
   const former = place.shown as TreeNode<unknown> | undefined;
-  let children = former?.children ?? NO_ITEMS;
-  if (below && (below.length !== children.length || below.some(({ shown }, index) => shown !== children[index])))
-    children = Object.freeze(below.map(({ shown }) => shown as TreeNode<unknown>));
+  const nodes = below?.map(({ shown }) => shown as TreeNode<unknown>);
+  const formerChildren = former?.children ?? NO_ITEMS;
+  const children = nodes === undefined ? formerChildren : frozenItems(nodes, formerChildren);
   if (former?.children !== children || !Object.is(former.value, value))
     place.shown = Object.freeze({ id: place.id, value, children });
   place.hasNewValue = place.hasNewChildren = false;
