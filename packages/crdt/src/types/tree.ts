@@ -107,12 +107,10 @@ class TreeCursor<T> implements TreeMutator<T> {
 
   move(id: string, parent: string = TOP, before?: string): void {
     const transaction = this.#cursor.begin();
-    this.#assertNode(id || undefined);
-    this.#assertNode(parent);
     const places = this.#places();
-    const place = places.get(id) as Place;
-    if (places.get(parent)?.isWithin(place))
-      throw new RangeError(`the node ${JSON.stringify(id)} cannot move under itself`);
+    const [place, above] = [id === TOP ? undefined : places.get(id), places.get(parent)];
+    if (place === undefined || above === undefined) throw noNode(place ? parent : id || undefined);
+    if (above.isWithin(place)) throw new RangeError(`the node ${JSON.stringify(id)} cannot move under itself`);
     const gap = before === undefined ? undefined : gapBefore(places, parent, before, id);
     this.#place(transaction, id, parent, place.above?.id ?? TOP, gap);
   }
@@ -165,9 +163,12 @@ class TreeCursor<T> implements TreeMutator<T> {
   }
 
   #assertNode(id: string | undefined): void {
-    if (id !== TOP && (id === undefined || !this.has(id)))
-      throw new RangeError(`no node has the id ${JSON.stringify(id)}`);
+    if (id !== TOP && (id === undefined || !this.has(id))) throw noNode(id);
   }
+}
+
+function noNode(id: string | undefined): RangeError {
+  return new RangeError(`no node has the id ${JSON.stringify(id)}`);
 }
 
 /** Where a node goes: behind a position, and before these siblings. */
