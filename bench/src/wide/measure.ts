@@ -3,8 +3,9 @@ import { cpuNs, turn } from "../replication/figure.ts";
 /** One unit of work. It gets a number that rises with each call. */
 export type Step = (count: number) => unknown;
 
-const ROUNDS = 4;
-const ROUND_NS = 50e6;
+/** The first rounds may still collect the garbage of the setup. */
+const ROUNDS = 8;
+const ROUND_NS = 30e6;
 
 /** The CPU time of one step in microseconds: the lowest of several rounds, which together take at most `stepsMax` steps. */
 export async function costOf(step: Step, stepsMax: number): Promise<number> {
