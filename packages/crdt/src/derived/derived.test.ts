@@ -244,6 +244,15 @@ describe("derived values", () => {
     }
   });
 
+  it("notice a changed date among many that a caller has frozen first", () => {
+    const [map] = createReplicas(lwwMap<Date>(), 1);
+    map?.mutate((dates) => Array.from({ length: 500 }, (_, n) => dates.set(`k${n}`, new Date(n))));
+    const date = Object.freeze(map?.value()["k7"]);
+    map?.value();
+    date?.setTime(99);
+    expect(map?.value()["k7"]).toStrictEqual(new Date(7));
+  });
+
   it("keep nothing of a migration that a caller could change", () => {
     const from = schemaMap({ version: 1, fields: { text: lwwRegister<string>() } });
     const read = ({ text = "" }) => ({ words: text.split(" "), at: new Date(1) });

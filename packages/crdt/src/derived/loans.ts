@@ -24,10 +24,15 @@ function countingSetters(): (readonly [name: string, PropertyDescriptor])[] {
   });
 }
 
-/** Gives a date setters of its own, which are not enumerable. Another prototype would be cheaper, but libraries compare that. */
-function watch(date: Date): void {
-  if (!Object.hasOwn(date, "setTime"))
-    for (const [name, setter] of COUNTING_SETTERS) Reflect.defineProperty(date, name, setter);
+/**
+ * Gives a date setters of its own, which are not enumerable. Another prototype would be cheaper, but libraries compare that.
+ * Returns false for a date that a caller has frozen, whose inherited setters still work.
+ */
+function watch(date: Date): boolean {
+  return (
+    Object.hasOwn(date, "setTime") ||
+    COUNTING_SETTERS.every(([name, setter]) => Reflect.defineProperty(date, name, setter))
+  );
 }
 
 /** One date or byte array, and its fingerprint when it was handed out. */
@@ -77,14 +82,16 @@ export class Loans {
     const items = this.#items;
     const skipsBytes = this.bytesWeight === 0 || this.bytesWeight > bytesWeightMax;
     const first = skipsBytes && this.#comparedAt === dateWrites ? this.#watched : 0;
+    let areWatched = watchesDates;
     for (let index = first; index < items.length; index++) {
       const item = items[index] as Loan | Loans;
       if (item instanceof Loans) {
         if (!item.areIntact(Infinity, watchesDates)) return false;
+        areWatched &&= item.#watched === item.#items.length;
       } else if (!Object.is(fingerprintOf(item.lent), item.fingerprint)) return false;
-      else if (watchesDates && !ArrayBuffer.isView(item.lent)) watch(item.lent);
+      else areWatched &&= ArrayBuffer.isView(item.lent) || watch(item.lent);
     }
-    if (watchesDates) [this.#watched, this.#comparedAt] = [items.length, dateWrites];
+    if (areWatched) [this.#watched, this.#comparedAt] = [items.length, dateWrites];
     return true;
   }
 }

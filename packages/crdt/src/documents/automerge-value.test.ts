@@ -182,3 +182,14 @@ test("a rollback brings back the conflicts that it had resolved", () => {
     expect(new Set(Object.values(conflicts ?? {}))).toEqual(new Set([rank, rank + 1]));
   }
 });
+
+test("a date or bytes that a program changes in the document do not reach the value", () => {
+  const [a] = pair();
+  a.mutate((page) => page.change((doc) => void Object.assign(doc, { at: new Date(5), list: [Uint8Array.of(1)] })));
+  for (const round of [0, 1]) {
+    (a.state.doc["at"] as Date).setTime(7);
+    (a.state.doc["list"] as Uint8Array[])[0]?.fill(9);
+    a.mutate((page) => page.change((doc) => void (doc["round"] = round)));
+    expect(a.value()).toEqual({ at: new Date(5), list: [Uint8Array.of(1)], round });
+  }
+});

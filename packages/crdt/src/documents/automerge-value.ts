@@ -124,7 +124,9 @@ const scalars = new WeakMap<object, object>();
 function keptScalar({ reading, object, value }: Copy, item: object, place: Place): object {
   const known = scalars.get(item);
   const isImmutable = known instanceof A.Counter || known instanceof A.ImmutableString;
-  const right = isImmutable ? known : scalarAt(reading.doc, object as object, place);
+  // A change of the document's own date or bytes makes them differ from their copy, as a change of the copy does.
+  const isIntact = isImmutable || (known !== undefined && Object.isExtensible(known) && isEqualValue(known, item));
+  const right = isIntact ? known : scalarAt(reading.doc, object as object, place);
   const copy = [(value as Fields | undefined)?.[place], known].find((former) => canStandFor(former, right)) ?? right;
   scalars.set(item, copy);
   return lend(copy);
@@ -139,10 +141,9 @@ function canStandFor(former: unknown, right: object): former is object {
 /** Copies an object that is no map or list. */
 function scalarAt(doc: A.Doc<unknown>, parent: object, place: Place): object {
   const item = (parent as Fields)[place];
-  if (isDate(item)) return new Date(item.getTime());
-  if (isBytes(item)) return new Uint8Array(item);
   if (A.isImmutableString(item)) return Object.freeze(new A.ImmutableString(item.val));
-  // After an increment of conflicting counters, the document's object may show the one that has lost.
-  const count = A.getBackend(doc).getWithType(idOf(parent) as string, place, A.getHeads(doc))?.[1];
-  return Object.freeze(new A.Counter(count as number));
+  // A program may have changed the document's date or bytes. After an increment of conflicting counters, it may show the loser.
+  const stored = A.getBackend(doc).getWithType(idOf(parent) as string, place, A.getHeads(doc))?.[1];
+  if (isDate(stored)) return new Date(stored.getTime());
+  return isBytes(stored) ? new Uint8Array(stored) : Object.freeze(new A.Counter(stored as number));
 }
