@@ -4,7 +4,15 @@ import { SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP } from "../kernel/kinds.ts";
 import { liveDots, reveal } from "../kernel/register.ts";
 import { applyRemoval, observeRows } from "../kernel/removal.ts";
 import type { KernelState } from "../kernel/state.ts";
-import { type MapStore, type Moment, type RegisterStore, type Store, inChain, isLiveRow } from "../kernel/store.ts";
+import {
+  type MapStore,
+  type Moment,
+  type RegisterStore,
+  type Store,
+  inChain,
+  prune,
+  isLiveRow,
+} from "../kernel/store.ts";
 import { type StoredRow, timeOf, versionOf } from "../types/row-version.ts";
 import { SEQ_MAX } from "../vector.ts";
 
@@ -50,6 +58,8 @@ export function completeRemoval(state: KernelState, { path, key }: Target, own: 
     return false;
   });
   applyRemoval(state.actors, map, key, { vector, cancels: observeRows(map.children.get(key)) }, { actor: own, seq });
+  // An empty map would count as a value of the map above.
+  prune(map);
 }
 
 /**
