@@ -28,8 +28,8 @@ export interface LoadAdmission {
   admit(load: Load): void;
   /** The same steps, which throw `MEMORY_SHORT` instead of exhausting the heap. */
   watch<Result>(id: GroupId, decoding: Steps<Result>): Steps<Result>;
-  /** Throws `MEMORY_SHORT` if the whole value of a loaded group may not fit beside its state. */
-  checkValue(group: Group): void;
+  /** Throws `MEMORY_SHORT` if the whole value of a loaded group may not fit beside its state. `isKept`: it keeps an earlier one. */
+  checkValue(group: Group, isKept?: boolean): void;
   /** A group was loaded, and those who have waited for it are about to use it. */
   activated(group: Group): void;
 }

@@ -21,8 +21,8 @@ const NOTICE_MS = 10_000;
 const ESTIMATE_PART_MAX = 1 / 2;
 /** Such a state is decoded for as long as this part is free. */
 const STEP_PART = 1 / 32;
-/** What a value takes, as a part of its state. That of a document or a plain map shares most of its content with the state. */
-const VALUE_PARTS = { shared: 1 / 4, built: 3 / 4 };
+/** What a value takes, as a part of its state. That of a plain map shares its content with the state, and a later one with the first. */
+const VALUE_PARTS = { shared: 1 / 4, built: 1 };
 
 export class HeapAdmission implements LoadAdmission {
   readonly messages: HeldMessages;
@@ -91,11 +91,11 @@ export class HeapAdmission implements LoadAdmission {
     if (!this.#room.fits(Math.min(this.#estimate(bytes), this.#stepBytes))) throw this.#refusal(id);
   }
 
-  checkValue(group: Group): void {
-    const { bytes = 0, isDocument = false, typeName } = group.engine ?? {};
+  checkValue(group: Group, isKept = false): void {
+    const { bytes = 0, typeName } = group.engine ?? {};
     if (this.#room.isAmple(EXPANSION * bytes)) return;
     this.#room.spare(group);
-    const part = isDocument || typeName === "lwwmap" ? VALUE_PARTS.shared : VALUE_PARTS.built;
+    const part = isKept || typeName === "lwwmap" ? VALUE_PARTS.shared : VALUE_PARTS.built;
     // The state is at most all that the heap holds. The first attempt may collect, and so lower that bound.
     const fits = (): boolean =>
       this.#room.fits(Math.min(EXPANSION * bytes, part * this.#room.heap.usedBytes()), { usesReserve: true });

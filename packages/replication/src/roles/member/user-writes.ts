@@ -27,6 +27,8 @@ const REQUEST_BYTES = 1 << 20;
 /** Without a user, as for the tokens of operators, nothing is checked or reported. Refusals throw `WRITE_REFUSED`. */
 export class UserWrites {
   readonly guard: WriteGuard;
+  /** The groups that keep a value from an earlier response. */
+  readonly #keepValues = new WeakSet<object>();
   readonly #driver: Driver;
   readonly #feeds: FeedObserver | undefined;
   readonly #imports: Imports;
@@ -72,8 +74,11 @@ export class UserWrites {
 
   /** The value for a response. Throws `MEMORY_SHORT`. */
   wholeValue(replica: AnyReplica): unknown {
-    this.#admission?.checkValue(known(this.#driver, replica.id));
-    return replica.value();
+    const engine = Replica.host(replica).engine();
+    this.#admission?.checkValue(known(this.#driver, replica.id), this.#keepValues.has(engine));
+    const value = replica.value();
+    if (engine.isDocument || "nesting" in replica.type) this.#keepValues.add(engine);
+    return value;
   }
 
   /** The part of the value at a path. Builds only that part of a map or a document. Throws `MEMORY_SHORT`. */
