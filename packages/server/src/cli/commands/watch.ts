@@ -1,5 +1,4 @@
-import { valueFromJson, valueToJson } from "@coppice/crdt";
-import { formatGroupId, parseGroupId } from "@coppice/storage";
+import { formatGroupId, parseGroupId } from "@coppice/storage/basics";
 import type { Command } from "commander";
 import type { PathChange, WatchBody } from "../../http/api.ts";
 import type { Problem } from "../../http/server/problem.ts";
@@ -87,6 +86,8 @@ async function* flat(batches: AsyncIterable<Watched[]>): AsyncGenerator<Watched,
 
 /** The values of a group, built from its changes. Those that arrive together make one value, so that printing keeps up. */
 async function* wholeValues(options: WatchOptions, id: string): AsyncGenerator<Watched, void, undefined> {
+  // Other commands start without the types.
+  const { valueFromJson, valueToJson } = await import("@coppice/crdt");
   // The events of a plain watch have the id in its usual spelling, and no type.
   const fields = options.follow ? {} : { id: formatGroupId(parseGroupId(id)), type: undefined };
   let head: WatchBody | undefined;
