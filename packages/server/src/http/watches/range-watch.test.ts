@@ -265,8 +265,10 @@ test("a slow reader is sent little, and misses no removal", async () => {
   }
   await put(served, "f/b", "x");
   stream.response?.resume();
-  await expect.poll(() => stream.events.at(-1)?.data.changes).toEqual([{ path: ["x"], removed: true }]);
-  expect(stream.events.at(-2)?.data.digest).toBe(served.node.group(["f", "a"])?.digest);
+  // Each group has its own pace, so either may come last.
+  const last = (id: string) => stream.events.findLast(({ data }) => data.id === id)?.data;
+  await expect.poll(() => last("f/b")?.changes).toEqual([{ path: ["x"], removed: true }]);
+  await expect.poll(() => last("f/a")?.digest).toBe(served.node.group(["f", "a"])?.digest);
   expect(stream.events.length).toBeLessThan(100);
 });
 
