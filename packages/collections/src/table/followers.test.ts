@@ -80,7 +80,7 @@ function isSame(a: readonly unknown[], b: readonly unknown[]): boolean {
 }
 
 describe("many live queries", () => {
-  it.each(seeds(4))("equal fresh ones, and exactly those that change are told, in order: seed %i", async (seed) => {
+  it.each(seeds(4))("equal fresh ones, and only the changed ones notify, in order: seed %i", async (seed) => {
     const random = new Random(seed);
     await using node = await createNode({ types: [items.type] });
     const table = await openTable(node, items);

@@ -11,7 +11,7 @@ export interface Follower {
   move(key: string, before: AnyRow | undefined, after: AnyRow | undefined): void;
   /** Nothing more moves now. */
   settle(): void;
-  /** Tells whoever waits for changes, if there were any. */
+  /** Calls the subscribers if the result has changed. */
   tell(): void;
 }
 

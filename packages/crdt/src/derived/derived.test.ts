@@ -116,8 +116,8 @@ function spoil(value: unknown, r: Random): void {
 function expectFresh({ state }: Writer): void {
   const copy = board.decode(board.encode(state));
   const read = (from: typeof state): unknown => [board.value(from), undeclared.value(from), queries(board.view(from))];
-  const [kept, anew] = [read(state), read(copy)];
-  if (!isDeepStrictEqual(kept, anew)) expect(kept).toStrictEqual(anew);
+  const [kept, decoded] = [read(state), read(copy)];
+  if (!isDeepStrictEqual(kept, decoded)) expect(kept).toStrictEqual(decoded);
 }
 
 function expectShared(before: unknown, after: unknown): void {

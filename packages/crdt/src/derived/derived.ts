@@ -43,7 +43,7 @@ export interface Kept {
   next: Kept | undefined;
 }
 
-/** A program may create its types anew for each call. A source keeps the results of the latest ones. */
+/** A program may create new type objects for each call. A source keeps the results of the latest ones. */
 const KEPT_MAX = 8;
 
 /** Changed keys that may wait beyond the size of a source. */
