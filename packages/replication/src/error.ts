@@ -26,6 +26,7 @@ export type ReplicationErrorCode =
   | "OUT_OF_REACH"
   | "RELAY_LIMITED"
   | "RESTORE_PENDING"
+  | "REVERT_REFUSED"
   | "STORAGE_FAILED"
   | "TIMEOUT"
   | "TYPE_CONFLICT"

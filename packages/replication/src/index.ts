@@ -38,7 +38,19 @@ export type { PeerEvent } from "./node/replica/subscriptions.ts";
 export type { BaseNode } from "./node/base-node.ts";
 export { type ClientOptions, createClient } from "./create-client.ts";
 export { type EraseOptions, eraseClient } from "./erase-client.ts";
-export type { Node } from "./roles/member/node.ts";
+export type { DeleteOptions, Node } from "./roles/member/node.ts";
+export type { History } from "./roles/member/history/history.ts";
+export type {
+  Author,
+  ChangesOptions,
+  ErasureReport,
+  HistoryChange,
+  Moment,
+  ReadAtOptions,
+  RevertOptions,
+  RevertProgress,
+  RevertedGroup,
+} from "./roles/member/history/api.ts";
 export type { FormerWrite } from "./roles/member/receipts.ts";
 export type { Widened } from "./node/node-options.ts";
 export { type InspectedGroup, type WaitingFor, inspect } from "./inspect.ts";

@@ -50,6 +50,8 @@ export interface DomainPolicy<Word extends string = never> {
    * members and servers outside browsers. Default: inherited, and otherwise never.
    */
   readonly expireAfterMs?: number | false;
+  /** How long replaced content is kept for `Node.history`, in milliseconds. Default: inherited; 0 with `expireAfterMs`. */
+  readonly historyMs?: number;
 }
 
 /** Overrides a domain's policy for one group and all groups below its id. */
@@ -195,6 +197,11 @@ export interface NodeOptions<Word extends string = never> {
    * change is a week old. Default 60 000.
    */
   readonly snapshotIntervalMs?: number | false;
+  /**
+   * How long a member keeps replaced content for `Node.history`, in milliseconds (*preview*). Default: seven days, but 0 for a storage
+   * in memory and with `expireAfterMs`.
+   */
+  readonly historyMs?: number;
   /** How long a group without handles stays in memory, in milliseconds. Default 60 000. */
   readonly idleGraceMs?: number;
   /** @internal See `IdleLimits`. */
@@ -225,6 +232,7 @@ export type OfMembers =
   | "clients"
   | "domains"
   | "rosters"
+  | "historyMs"
   | "collectClientRows"
   | "soleMember"
   | "ephemeral"
@@ -260,6 +268,7 @@ const POLICY: OptionNames<DomainPolicy> = {
   publish: true,
   snapshotIntervalMs: true,
   expireAfterMs: true,
+  historyMs: true,
 };
 const GROUP_POLICY: OptionNames<GroupPolicy> = { group: true, ...POLICY, syncIntervalMs: true };
 
@@ -271,6 +280,7 @@ export function checkNodeOptions(options: NodeOptions): void {
     clients: true,
     domains: true,
     rosters: true,
+    historyMs: true,
     collectClientRows: true,
     soleMember: true,
     ephemeral: true,
@@ -405,7 +415,10 @@ function checkPolicy(place: string, own: DomainPolicy, fallback: ResolvedPolicy)
   const { expireAfterMs = fallback.expireAfterMs ?? false } = own;
   if (expireAfterMs !== false && !(Number.isFinite(expireAfterMs) && expireAfterMs >= 1))
     throw invalid(`${place}expireAfterMs must be a positive number of milliseconds, or false`);
-  return { durability, publish, snapshotIntervalMs: intervalMs, expireAfterMs: expireAfterMs || undefined };
+  const { historyMs = fallback.historyMs } = own;
+  if (historyMs !== undefined && !(Number.isFinite(historyMs) && historyMs >= 0))
+    throw invalid(`${place}historyMs must be a number of milliseconds, or 0 for no history`);
+  return { durability, publish, snapshotIntervalMs: intervalMs, expireAfterMs: expireAfterMs || undefined, historyMs };
 }
 
 /** Whether any policy has `expireAfterMs`. The options need not be checked yet. */

@@ -44,8 +44,9 @@ export function groupStorage<Store>(
   storage: StorageBackend | GroupStorage,
   createStore: StoreFactory<Store>,
   onDamage: (damage: Damage) => void,
+  now?: () => number,
 ): Store | GroupStorage {
-  if (storage instanceof StorageBackend) return createStore(storage, { onDamage });
+  if (storage instanceof StorageBackend) return createStore(storage, { onDamage, ...(now && { now }) });
   if (typeof storage === "object" && storage !== null && typeof storage.listGroups === "function") {
     storage.reportDamageTo?.(onDamage);
     return storage;

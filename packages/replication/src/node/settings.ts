@@ -27,6 +27,7 @@ export interface ResolvedPolicy {
   readonly publish: Publish;
   readonly snapshotIntervalMs: number | undefined;
   readonly expireAfterMs?: number | undefined;
+  readonly historyMs?: number | undefined;
   /** Only of a `GroupPolicy`. */
   readonly syncIntervalMs?: number | undefined;
 }

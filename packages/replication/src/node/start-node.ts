@@ -97,7 +97,7 @@ export async function startWithStore<Store extends BaseGroupStorage, Made>(
   let storage: Store | GroupStorage | undefined;
   try {
     checkAborted(signal);
-    const store = groupStorage(options.storage, createStore, early.events.damaged);
+    const store = groupStorage(options.storage, createStore, early.events.damaged, resolved.now);
     await store.open(signal === undefined ? {} : { signal });
     storage = store;
     return await startOn(storage, assemble, resolved, early, signal, isClient, startClients);

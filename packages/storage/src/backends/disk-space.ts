@@ -39,6 +39,7 @@ export class DiskSpace implements Space {
   #isClosing = false;
   /** So much may be written before the next look. */
   #allowedBytes = 0;
+  #admittedBytes = 0;
   #lookedAt = -Infinity;
 
   constructor(environment: SpaceEnvironment) {
@@ -53,6 +54,10 @@ export class DiskSpace implements Space {
     return this.#reserveOf(this.#usedBytes, this.#freeBytes);
   }
 
+  get freeBytes(): number {
+    return this.#freeBytes - this.#admittedBytes;
+  }
+
   get isFull(): boolean {
     return this.#isKept && this.#freeBytes < this.#reserveBytes * SMALL_PART;
   }
@@ -61,6 +66,7 @@ export class DiskSpace implements Space {
     this.#lookedAt = performance.now();
     // Where the file system does not answer, the write itself finds out.
     await this.#measure().catch(() => ([this.#freeBytes, this.shortage] = [Infinity, undefined]));
+    this.#admittedBytes = 0;
     this.#allowedBytes = (this.#freeBytes - this.#reserveBytes) / 4;
   }
 
@@ -90,6 +96,7 @@ export class DiskSpace implements Space {
 
   admit(bytes: number): Promise<void> | undefined {
     this.#allowedBytes -= bytes;
+    this.#admittedBytes += bytes;
     const isKnown = this.#allowedBytes >= 0 && performance.now() - this.#lookedAt < LOOK_MS;
     return isKnown ? undefined : this.look().then(() => this.#check(bytes));
   }
@@ -99,6 +106,7 @@ export class DiskSpace implements Space {
       this.#reserveOf(this.#usedBytes + bytes, this.#freeBytes - bytes) *
       (this.#isClosing || bytes < SMALL_BYTES ? SMALL_PART : 1);
     this.#allowedBytes -= bytes;
+    this.#admittedBytes = bytes;
     if (!this.#isKept || this.#freeBytes - bytes >= kept) return;
     const state = `${mebibytes(this.#freeBytes)} are free, of which ${mebibytes(kept)} are kept for deletions and restarts; the commit has ${mebibytes(bytes)}`;
     const advice = "delete groups or free space; writes then resume, and nothing acknowledged is lost";

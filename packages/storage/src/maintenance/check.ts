@@ -21,6 +21,7 @@ import {
   LOOSE_SPACE,
   NODE_KEYS,
   PART_SPACE,
+  PIECE_SPACE,
   parsePartsKey,
   partsName,
   parseApartKey,
@@ -32,6 +33,7 @@ import {
   type Slot,
   SLOTS,
   NOTE_SPACE,
+  SUMMARY_SPACE,
   SUPERSEDED_SPACE,
   SWEEP_SPACE,
   TAILS_KEY,
@@ -98,6 +100,8 @@ const SPACES: readonly string[] = [
   END_SPACE,
   EARLIER_SPACE,
   NOTE_SPACE,
+  SUMMARY_SPACE,
+  PIECE_SPACE,
 ];
 const SINGLE_KEYS: readonly string[] = [...NODE_KEYS, TAILS_KEY];
 const INVENTORY = "groups";

@@ -277,7 +277,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     const value = await this.engine.get(key);
     if (value === undefined) return false;
     await this.queue.alone(() => this.engine.write([{ op: "del", key }]));
-    await this.#reclaim([{ key: encodeGroupId(id), bytes: value.length }]);
+    await this.reclaim([{ key: encodeGroupId(id), bytes: value.length }]);
     return true;
   }
 
@@ -288,7 +288,7 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
 
   async writeNode(record: NodeRecord): Promise<void> {
     this.checkOpen();
-    await this.#reclaim([]);
+    await this.reclaim([]);
     await writeNodeRecord(this.backend, record);
   }
 
@@ -392,12 +392,12 @@ export class BaseGroupStore implements BaseGroupStorage, Claimant {
     }
     for (const key of planner.sweeps) await sweepGroup(this.engine, key);
     if (planner.dropsParts) await this.#removeLooseParts();
-    const reclaiming = this.#reclaim(planner.discarded);
+    const reclaiming = this.reclaim(planner.discarded);
     if (reclaiming !== undefined) await reclaiming;
   }
 
   /** The first write resumes the work of an earlier run. A tool that only reads must not rewrite files, which may be damaged. */
-  #reclaim(discarded: readonly Discarded[]): Promise<void> | undefined {
+  protected reclaim(discarded: readonly Discarded[]): Promise<void> | undefined {
     if (discarded.length === 0 && this.#isReclaiming) return undefined;
     this.#isReclaiming = true;
     return this.backend.reclaimSpace?.(discarded, BULK_SPACES);

@@ -22,6 +22,7 @@ import type {
 } from "./storage-types.ts";
 import { checkStoreOptions, durabilityOf, type GroupStoreOptions } from "./group-store-options.ts";
 import { createGroupStore } from "./group-store.ts";
+import type { Archive, ArchiveEnvironment } from "./history/archive.ts";
 import { Lifecycle } from "../lifecycle.ts";
 import { memoryStorage } from "../backends/memory.ts";
 import { mergePages } from "./merge-pages.ts";
@@ -92,6 +93,7 @@ export class Domains implements GroupStorage {
   readonly #configs = new Map<string, DomainConfig>();
   readonly #routes = new Map<StorageBackend, Route>();
   #damageListener: ((damage: Damage) => void) | undefined;
+  #createArchive: ((environment: ArchiveEnvironment) => Archive) | undefined;
   readonly #lifecycle = new Lifecycle();
   /** Set while a node runs on it. */
   #node: NodePlacement | undefined;
@@ -214,6 +216,17 @@ export class Domains implements GroupStorage {
   reportDamageTo(listener: (damage: Damage) => void): void {
     this.#damageListener = listener;
     for (const { store } of this.#routes.values()) store.reportDamageTo?.(listener);
+  }
+
+  /** @internal */
+  keepHistory(create: (environment: ArchiveEnvironment) => Archive): void {
+    this.#createArchive = create;
+    for (const { store } of this.#routes.values()) store.keepHistory?.(create);
+  }
+
+  /** @internal */
+  async archiveOf(id: GroupId): Promise<Archive | undefined> {
+    return await (await this.#storeOf(id)).archiveOf?.(id);
   }
 
   async open(options: { signal?: AbortSignal } = {}): Promise<void> {
@@ -398,6 +411,7 @@ export class Domains implements GroupStorage {
 
   async #closeAll(): Promise<void> {
     this.#node = undefined;
+    this.#createArchive = undefined;
     const results = await Promise.allSettled([...this.#routes.keys()].map((adapter) => this.#closeRoute(adapter)));
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
@@ -483,6 +497,7 @@ export class Domains implements GroupStorage {
     const backend = inMemory ? writeBehind(adapter, behind) : adapter;
     const store = createGroupStore(backend, options);
     if (this.#damageListener !== undefined) store.reportDamageTo?.(this.#damageListener);
+    if (this.#createArchive !== undefined) store.keepHistory?.(this.#createArchive);
     const route = { backend, store, opening: store.open({ ...(signal && { signal }) }), closing: undefined };
     this.#routes.set(adapter, route);
     return route;

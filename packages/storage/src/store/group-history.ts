@@ -27,7 +27,12 @@ export async function readHistory(
   const older = await readOlder(engine, newest, slots);
   const earlier = older && (await readEarlier(engine, newest, older.seq));
   if (older === undefined || earlier === undefined) return present;
-  return { ...present, older: older.snapshot, records: earlier.concat(stored.records) };
+  const records = earlier.concat(stored.records);
+  return { ...present, older: older.snapshot, newest: present.newest && withFlag(present.newest, newest), records };
+}
+
+function withFlag(snapshot: GroupSnapshot, { bytes }: GroupRecord): GroupSnapshot {
+  return markOf(bytes).followsJournal ? { ...snapshot, followsJournal: true } : snapshot;
 }
 
 interface Older {
@@ -53,7 +58,7 @@ async function readOlder(
       const { seq } = markOf(record.bytes);
       if (record.generation === 0) return { seq, snapshot: undefined };
       const body = record.body() ?? (await readApart(engine, record));
-      return body && { seq, snapshot: record.snapshot(await unpackBody(body)) };
+      return body && { seq, snapshot: withFlag(record.snapshot(await unpackBody(body)), record) };
     }
   } catch (error) {
     corruption(error);

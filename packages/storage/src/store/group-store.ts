@@ -24,7 +24,8 @@ import type {
 import { checkStoreOptions, type GroupStoreOptions } from "./group-store-options.ts";
 import { type Found, settled, tombstone, wholeGroup } from "./load-group.ts";
 import { BaseGroupStore, isQuietSince } from "./base-group-store.ts";
-import { type PackingCommit, writeTogether } from "./commit-batches.ts";
+import { type PackingCommit, type Refusal, writeTogether } from "./commit-batches.ts";
+import type { Archive, ArchiveEnvironment } from "./history/archive.ts";
 import { Inventory } from "./inventory.ts";
 import { LossRecord } from "./loss-record.ts";
 import { LostGroups } from "./lost-groups.ts";
@@ -72,10 +73,11 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
   readonly #lost: LostGroups;
   protected override losses: LossRecord = new LossRecord(this.backend, () => this.#lost.forget());
   readonly #commits = new CommitQueue<PackingCommit>(
-    (commits) => writeTogether(commits, (batch, sync) => this.writeBatch(batch, sync)),
+    (commits) => writeTogether(commits, (batch, sync) => this.#write(batch, sync)),
     this.queue,
   );
   #lookups: StoreLookups | undefined;
+  #archive: Archive | undefined;
   #expiring: Promise<void> | undefined;
   #expiredAt = Number.NEGATIVE_INFINITY;
 
@@ -115,6 +117,17 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
     if (packing instanceof Promise) packing.catch(() => undefined);
     // Queued before it is packed: a small commit must not overtake a large one that is still being compressed.
     await this.#commits.add({ packing, sync: options.sync === true, signal: options.signal });
+  }
+
+  /** History gives way to the present. If the failed write has reached the disk after all, the second one is refused. */
+  async #write(batch: readonly PackedCommit[], sync: boolean): Promise<Refusal | undefined> {
+    try {
+      return await this.writeBatch(batch, sync);
+    } catch (error) {
+      const isFull = error instanceof StorageError && error.code === "FULL";
+      if (!isFull || (await this.#archive?.giveWay()) !== true || (await this.writeBatch(batch, sync))) throw error;
+      return undefined;
+    }
   }
 
   #pack(commit: GroupCommit): MaybeLater<PackedCommit> {
@@ -167,14 +180,28 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
 
   /** See {@link withLookups}. */
   addLookups(create: (environment: LookupsEnvironment) => StoreLookups): void {
-    this.#lookups ??= create({
+    this.#lookups ??= create(this.#environment());
+  }
+
+  keepHistory(create: (environment: ArchiveEnvironment) => Archive): void {
+    this.#archive = create(this.#environment());
+  }
+
+  async archiveOf(): Promise<Archive | undefined> {
+    return this.#archive;
+  }
+
+  #environment(): ArchiveEnvironment {
+    return {
+      codec: this.codec,
+      reclaim: (discarded) => this.reclaim(discarded),
       engine: this.engine,
       alone: (work) => this.queue.alone(work),
       checkOpen: () => this.checkOpen(),
       readAndRepair: (key, id) => this.readAndRepair(key, id, true),
       load: (id) => this.load(id),
       recordOf: (slots) => this.recordOf(slots),
-    });
+    };
   }
 
   get #added(): StoreLookups {
@@ -236,12 +263,13 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
 
   async *scanMoment(options: MomentOptions): AsyncGenerator<readonly GroupContents[]> {
     this.checkOpen();
-    yield* this.#added.moments.scan(options);
+    yield* this.#added.scanMoment(options);
   }
 
   protected override writing(commits: readonly PackedCommit[]): Promise<void> | undefined {
     const moments = this.#lookups?.moments;
-    return moments?.isScanning === true ? moments.keepBefore(commits) : undefined;
+    if (moments?.isScanning !== true) return this.#archive?.keepBefore(commits);
+    return moments.keepBefore(commits).then(() => this.#archive?.keepBefore(commits));
   }
 
   scanSnapshots(): AsyncGenerator<readonly ScannedSnapshot[]> {
@@ -263,6 +291,8 @@ class GroupStore extends BaseGroupStore implements GroupStorage {
 
   protected override async closing(): Promise<void> {
     this.#lookups?.receipts.closing();
+    await this.#archive?.close();
+    this.#archive = undefined;
     await this.#lost.stop();
     await this.#expiring;
     this.#expiredAt = Number.NEGATIVE_INFINITY;

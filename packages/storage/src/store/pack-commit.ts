@@ -44,6 +44,7 @@ export interface PackedEpoch extends PackedGroup {
 
 export interface PackedSnapshot extends PackedEpoch {
   readonly position: number;
+  readonly followsJournal: boolean;
   /** The record with the body, to be finished, when that lies apart. */
   readonly apart: Uint8Array | undefined;
   /** The body, when it is too large for one record. */
@@ -184,9 +185,10 @@ function packed(
   divided?: PackedParts,
 ): PackedSnapshot {
   group.onPacked?.((apart ?? record).length + (divided?.parts.storedBytes ?? 0));
-  const { id, epoch, type, time, journalPosition: position } = group;
+  const { id, epoch, type, time, journalPosition: position, followsJournal = false } = group;
   const key = encodeGroupId(id);
-  return { id, key, seed: recordSeed(key), state: UNKNOWN, epoch, type, time, position, record, apart, divided };
+  const seed = recordSeed(key);
+  return { id, key, seed, state: UNKNOWN, epoch, type, time, position, followsJournal, record, apart, divided };
 }
 
 async function packLarge(group: GroupSnapshot, codec: Codec): Promise<PackedSnapshot> {

@@ -3,6 +3,7 @@ import type { Space } from "../backend.ts";
 import type { LossRecord } from "./loss-record.ts";
 import type { Actor, HybridTime, VersionVector } from "@coppice/crdt";
 import type { GroupId } from "../group-id.ts";
+import type { Archive, ArchiveEnvironment } from "./history/archive.ts";
 import type { ImportMarks } from "./import-marks.ts";
 
 /** Two unsigned 32-bit lanes that stand for a group's version vector, type and epoch. */
@@ -81,6 +82,8 @@ export interface GroupSnapshot extends GroupMeta {
   readonly onPacked?: (bytes: number) => void;
   /** In a commit: to be returned as `StoredGroup.earlier`, for up to a week. A storage may ignore it. */
   readonly earlier?: EarlierEvents | undefined;
+  /** @internal Whether the journal since the former snapshot has all that this one adds. Otherwise the history has a gap. */
+  readonly followsJournal?: boolean;
 }
 
 /** One journal record: consecutive events of one group, as they also go to peers. */
@@ -241,6 +244,10 @@ export interface GroupStorage extends AsyncDisposable {
   lossRecords?(): readonly LossRecord[];
   /** @internal One for each open backend that can measure its disk. */
   spaces?(): readonly Space[];
+  /** @internal Makes each backend keep a history, in the archive that `create` returns, until it closes. */
+  keepHistory?(create: (environment: ArchiveEnvironment) => Archive): void;
+  /** @internal The archive of a group's backend, after `keepHistory`. */
+  archiveOf?(id: GroupId): Promise<Archive | undefined>;
   /** @internal For a storage that does not keep these in a secret. */
   readonly marks?: ImportMarks;
   /** @internal Sets a listener that stands in for a missing option `onDamage`. A node calls this before `open`. */

@@ -7,11 +7,12 @@ import type { GroupRecord } from "./formats/group-record.ts";
 import { parseJournalLog } from "./formats/store-keys.ts";
 import { readHistory } from "./group-history.ts";
 import type { readGroup } from "./group-reader.ts";
+import { type Present, haveChapters, withChapters } from "./history/chapters.ts";
 import { storedGroup, unpacked } from "./load-group.ts";
 import { MomentScans } from "./moment/moment-scans.ts";
 import { ReceiptStore } from "./receipt-store.ts";
 import { readSlots, scanSlots, type SlotValues, wholeRecords } from "./record-slots.ts";
-import type { GroupHistory, ScannedSnapshot, StoredGroup } from "./storage-types.ts";
+import type { GroupContents, GroupHistory, MomentOptions, ScannedSnapshot, StoredGroup } from "./storage-types.ts";
 import type { StoreEngine } from "./store-engine.ts";
 
 export interface LookupsEnvironment {
@@ -22,6 +23,21 @@ export interface LookupsEnvironment {
   readAndRepair(key: string, id: GroupId): ReturnType<typeof readGroup>;
   load(id: GroupId): Promise<StoredGroup | undefined>;
   recordOf(slots: SlotValues): Promise<GroupRecord | undefined>;
+}
+
+/** Undefined for a group that is unknown or deleted. */
+export async function readPresent(store: LookupsEnvironment, id: GroupId): Promise<Present | undefined> {
+  store.checkOpen();
+  const key = encodeGroupId(id);
+  // In one turn: a snapshot in between would cut off what the journal reached back to.
+  return await store.alone(async () => {
+    const reading = await store.readAndRepair(key, id);
+    const newest = reading?.record;
+    if (reading === undefined || newest === undefined || newest.epoch % 2 === 0) return undefined;
+    const [slots] = await readSlots(store.engine, [key]);
+    const history = await readHistory(store.engine, newest, await storedGroup(newest, reading), slots);
+    return { history, newest, other: slots && wholeRecords(slots)?.other };
+  });
 }
 
 export class StoreLookups {
@@ -39,16 +55,24 @@ export class StoreLookups {
   }
 
   async history(id: GroupId): Promise<GroupHistory | undefined> {
-    this.#store.checkOpen();
-    const key = encodeGroupId(id);
-    // In one turn: a snapshot in between would cut off what the journal reached back to.
-    return await this.#store.alone(async () => {
-      const reading = await this.#store.readAndRepair(key, id);
-      const record = reading?.record;
-      if (reading === undefined || record === undefined || record.epoch % 2 === 0) return undefined;
-      const [slots] = await readSlots(this.#store.engine, [key]);
-      return await readHistory(this.#store.engine, record, await storedGroup(record, reading), slots);
-    });
+    const present = await readPresent(this.#store, id);
+    return present && (await withChapters(this.#store.engine, present.history));
+  }
+
+  /** A group with chapters may be far larger than its page was meant to be, so it ends that page. */
+  async *scanMoment(options: MomentOptions): AsyncGenerator<readonly GroupContents[]> {
+    const { engine } = this.#store;
+    for await (const page of this.moments.scan(options)) {
+      const candidates = page.filter(({ hasHistory, group }) => hasHistory && group.older !== undefined);
+      const found = await haveChapters(engine, candidates);
+      let from = 0;
+      for (const [at, contents] of page.entries()) {
+        if (!found.has(contents.key)) continue;
+        yield [...page.slice(from, at), { ...contents, group: await withChapters(engine, contents.group) }];
+        from = at + 1;
+      }
+      if (from < page.length) yield page.slice(from);
+    }
   }
 
   async *scanSnapshots(): AsyncGenerator<readonly ScannedSnapshot[]> {

@@ -100,14 +100,20 @@ export function appendTo(state: WriteState, position: number, count: number, byt
 }
 
 /** Where a snapshot at `position` stands; undefined when the journal does not reach from there to its end. */
-export function markAt(state: WriteState, position: number, isApart: boolean, parts?: Parts): Mark | undefined {
+export function markAt(
+  state: WriteState,
+  position: number,
+  isApart: boolean,
+  parts?: Parts,
+  followsJournal: boolean = false,
+): Mark | undefined {
   const { newest, nextSeq, nextPosition, tail } = state;
   const generation = newest.generation + 1;
-  if (position === nextPosition) return { generation, position, seq: nextSeq, isApart, parts };
+  if (position === nextPosition) return { generation, position, seq: nextSeq, isApart, parts, followsJournal };
   if (position < newest.position || position > nextPosition) return undefined;
   let index = tail.findIndex((start) => start >= position);
   // The position lies within a record: replay begins with that record, whose first events the snapshot has.
   if (index === -1) index = tail.length - 1;
   else if (tail[index] !== position && index > 0) index--;
-  return { generation, position, seq: newest.seq + index, isApart, parts };
+  return { generation, position, seq: newest.seq + index, isApart, parts, followsJournal };
 }

@@ -79,6 +79,13 @@ export class WriteGuard {
   readonly refusals: RefusalLog = new RefusalLog();
   declare readonly sizes: GroupSizes;
   declare budgets: Budgets | undefined;
+  /** Notes the users of writes for the history. */
+  declare authors:
+    | {
+        record<Result>(author: { user: string }, group: Group, write: () => Result, actor?: Actor): Result;
+        deleted(group: Group, epoch: number, author: { user: string }): void;
+      }
+    | undefined;
   readonly #environment: WriteGuardEnvironment;
   readonly #checks: readonly (readonly [selection: string, check: Check])[];
   readonly #notices = new Bucket(1 / 1000, NOTICES_BURST);
@@ -291,6 +298,11 @@ export class WriteGuard {
 
   /** Runs `write`, and reports what it has changed in a loaded group. `actor` is the writer, unless that is this node. */
   record<Result>(user: User, group: Group, write: () => Result, actor?: Actor): Result {
+    const reported = (): Result => this.#report(user, group, write, actor);
+    return this.authors === undefined ? reported() : this.authors.record({ user: user.id }, group, reported, actor);
+  }
+
+  #report<Result>(user: User, group: Group, write: () => Result, actor: Actor | undefined): Result {
     const { wrote } = this.#environment;
     const { engine } = group;
     if (group.watchers > 0 && this.#checks.length > 0) this.#untold.add(group);
@@ -313,7 +325,8 @@ export class WriteGuard {
     }
   }
 
-  recordDeletion(user: User, group: Group): void {
+  recordDeletion(user: User, group: Group, epoch: number): void {
+    this.authors?.deleted(group, epoch, { user: user.id });
     this.budgets?.deleted(user, group.key);
     this.#environment.wrote?.(group, { user, group: group.id, keys: [], isDeletion: true });
   }

@@ -16,6 +16,7 @@
  * every event follows. Columns, because then most entries take one byte.
  */
 import {
+  ACTOR_BYTES,
   type Actor,
   type EventWalk,
   type HybridTime,
@@ -93,6 +94,15 @@ export class Run {
     let time = 0;
     for (let left = index; left >= 0; left--) time += reader.uint();
     return time;
+  }
+
+  /** The times of the first and the last event of a valid run. */
+  static timesIn(bytes: Uint8Array): readonly [HybridTime, HybridTime] {
+    const reader = new Reader(bytes, ACTOR_BYTES);
+    const [, count, first] = [reader.uint(), reader.uint(), reader.uint()];
+    let last = first;
+    for (let index = 1; index < count; index++) last += reader.uint();
+    return [first, last];
   }
 
   /** Reads a run. Throws `CrdtError` `MALFORMED`. */

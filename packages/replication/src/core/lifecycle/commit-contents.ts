@@ -57,6 +57,8 @@ export interface Part {
   /** Whether it stores an epoch without events, for which an unknown type has no snapshot. */
   isEmptyEpoch?: boolean;
   snapshot: GroupSnapshot | undefined;
+  /** See `GroupSnapshot.followsJournal`. */
+  followsJournal?: boolean;
   /** Stored in place of a snapshot. */
   end: JournalEnd | undefined;
   /** Own runs that go into the journal once more, behind the snapshot: no peer is known to have them. */
@@ -144,6 +146,8 @@ export class CommitContents {
       // Without the type's code no snapshot can shorten the journal.
       return isLong && !engine.hasUnknownType && !engine.unacknowledged.outweighs(group.journalBytes);
     }
+    part.followsJournal = !engine.snapshotRequired && !engine.hadPending;
+    engine.hadPending = engine.hasPending;
     engine.snapshotRequired = false;
     if (!engine.hasUnknownType) part.repeated = [...engine.unacknowledged.runs];
     for (const { count } of part.repeated) engine.position += count;
@@ -232,7 +236,7 @@ function snapshotsOf(parts: Commit["parts"]): GroupSnapshot[] {
   for (const part of parts.values()) {
     if (part.snapshot === undefined) continue;
     const onPacked = (bytes: number): void => void (part.packedBytes = bytes);
-    snapshots.push({ onPacked, ...part.snapshot });
+    snapshots.push({ onPacked, followsJournal: part.followsJournal === true, ...part.snapshot });
   }
   return snapshots;
 }

@@ -77,6 +77,10 @@ function writeAny(writer: Writer, message: Message): void {
       return writeCheck(writer, message);
     case "checksums":
       return writeChecksums(writer, message);
+    case "history":
+      writer.uint(message.id);
+      writer.byte(Number(message.isReply));
+      return writer.bytes(message.body);
     case "sketch":
       return writeSketch(writer, message);
     case "members":
@@ -135,6 +139,8 @@ function readAny(reader: Reader, kind: string | undefined): Message | undefined 
       return readCheck(reader);
     case "checksums":
       return readChecksums(reader);
+    case "history":
+      return { kind, id: reader.uint(), isReply: readFlag(reader), body: reader.bytes() };
     case "known":
       return readKnown(reader);
     case "members":

@@ -49,6 +49,7 @@
  * | 39   | standings | byte reply, byte transient, uint n, n * (string peer, uint serial, byte state, byte ephemeral, strings processes) |
  * | 40   | status    | byte question, byte phase, byte storage, uint expected, uint hops, uint members, uint n, n * (string domain, uint groups), uint n, n * string successor |
  * | 41   | deletions | string key, records (`deletion-codec.ts`): before the first message of the epoch that follows them |
+ * | 42   | history   | uint id, byte reply, bytes JSON: between members (`roles/member/history/exchange.ts`)        |
  *
  * Between members, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
  * A client's `presence` and `broadcast` may end with an empty `via` and `byte delay` (`DELAYS`).
@@ -490,6 +491,14 @@ export type AccessMessage =
   | Users
   | Refusal;
 
+/** A question about the history of groups, or its answer. */
+export interface HistoryMessage {
+  readonly kind: "history";
+  readonly id: number;
+  readonly isReply: boolean;
+  readonly body: Uint8Array;
+}
+
 /** The contents of all groups that two members replicate, summed up in buckets; see `roles/member/content-checksums.ts`. */
 export interface Checksums {
   readonly kind: "checksums";
@@ -530,6 +539,7 @@ export type Message =
   | Fragment
   | Check
   | Checksums
+  | HistoryMessage
   | Presence
   | Broadcast;
 

@@ -75,6 +75,7 @@ export function subjectsOf(message: Uint8Array): Subjects {
     case "members":
     case "standings":
     case "recheck":
+    case "history":
       return { rank: "control", names: [] };
     case "want":
       return notice();

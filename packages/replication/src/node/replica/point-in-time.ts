@@ -247,18 +247,21 @@ function leadsTo(base: GroupSnapshot | undefined, { newest, records }: GroupHist
   return vector.equals(newest.vector);
 }
 
+/** Gets the events of a run from index `from` up to `to`, in causal order. */
+type Apply = (run: Run, from: number, to: number) => void;
+
 /** Moves a vector on by all runs that may follow it, in causal order; those that are known whole are taken out. */
-function applyAll(waiting: Run[], vector: VersionVector): void {
+export function applyAll(waiting: Run[], vector: VersionVector, apply?: Apply): void {
   for (let progress = true; progress;) {
     progress = false;
     for (const run of waiting.splice(0)) {
-      if (applyRun(run, vector)) progress = true;
+      if (applyRun(run, vector, apply)) progress = true;
       if (vector.get(run.actor) < run.lastSeq) waiting.push(run);
     }
   }
 }
 
-function applyRun(run: Run, vector: VersionVector): boolean {
+function applyRun(run: Run, vector: VersionVector, apply: Apply | undefined): boolean {
   const first = vector.get(run.actor) + 1 - run.firstSeq;
   if (first < 0) return false;
   const blocked = run.dependencies.find(
@@ -266,6 +269,7 @@ function applyRun(run: Run, vector: VersionVector): boolean {
   );
   const end = blocked?.index ?? run.count;
   if (end <= first) return false;
+  apply?.(run, first, end);
   vector.set(run.actor, run.firstSeq + end - 1);
   return true;
 }
@@ -274,7 +278,7 @@ function applyRun(run: Run, vector: VersionVector): boolean {
  * Journal records without the events that were stamped and arrived later than `until`, and those that follow them. Moves
  * `vector` on by the rest.
  */
-function cut(records: GroupHistory["records"], vector: VersionVector, until: HybridTime): readonly PastRecord[] {
+export function cut(records: readonly PastRecord[], vector: VersionVector, until: HybridTime): readonly PastRecord[] {
   const timely = records.map(({ bytes, arrivedAt }) => {
     const runs = decodeRuns(bytes);
     if (arrivedAt !== undefined && arrivedAt <= unixMs(until)) return runs;

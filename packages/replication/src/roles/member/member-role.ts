@@ -3,6 +3,7 @@ import { type GroupId, type NodeRecord, domainOf, encodeGroupId } from "@coppice
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
 import { createAdmission } from "#heap";
+import { openHistory } from "#history";
 import type { Group } from "../../core/directory/group.ts";
 import { ARRIVAL_NOTE } from "../../core/sync/deletions/awaited-restores.ts";
 import { DELETIONS_NOTE } from "../../core/sync/deletions/deletion-records.ts";
@@ -33,7 +34,13 @@ import { type DeleteGroup, Subdocuments } from "./subdocuments.ts";
 const ASK_AGAIN_MS = 500;
 
 export class MemberRole extends LocalRole {
-  protected readonly deleteAlone: DeleteGroup = (id, signal) => super.delete(id, signal);
+  protected readonly deleteAlone: DeleteGroup = (id, signal) => {
+    const group = this.driver.core.groups.get(encodeGroupId(id));
+    const epoch = group?.epoch ?? 0;
+    const deleting = super.delete(id, signal);
+    if (group !== undefined && group.epoch > epoch) this.#services.history?.authors.deleted(group, epoch);
+    return deleting;
+  };
   readonly subdocuments: Subdocuments = new Subdocuments(this.driver, this.deleteAlone);
   readonly #services: NodeServices;
   readonly #clientEvents: EarlyEvents | undefined;
@@ -84,6 +91,8 @@ export class MemberRole extends LocalRole {
       this.#services.absent = new AbsentGroups(this.driver, members.membership, completeness);
       members.restores.resume(await this.driver.listNotes(ARRIVAL_NOTE), former === undefined);
       await this.#readNotes();
+      this.#services.history = await openHistory(this, this.#services);
+      this.#services.guard.authors = this.#services.history?.authors;
     }
     this.#services.guard.budgets = this.#services.accounts = await openAccounts(this.driver, this.#services);
     if (options.access !== undefined || options.clients !== undefined) repeatRechecks(this.driver, members, access);

@@ -22,6 +22,7 @@ import type { NodeHooks, Role } from "../../node/role.ts";
 import type { AbsentGroups } from "./absent-groups.ts";
 import type { FeedObserver } from "./feed-observer.ts";
 import type { Fleet } from "./fleet.ts";
+import type { HistoryKeeper } from "./history/keeper.ts";
 import type { MetricsRegistry } from "../../basics/metrics.ts";
 import { createGuard } from "./node-guard.ts";
 import { NodeHealth } from "./node-health.ts";
@@ -55,6 +56,8 @@ export class NodeServices<OwnRole extends Role = Role> {
   /** Of a member or a server of a fleet, except in a browser. */
   declare admission: HeapAdmission | undefined;
   declare accounts: Accounts | undefined;
+  /** Of a member, except in a browser. */
+  declare history: HistoryKeeper | undefined;
   /** Only gateways use these, so `NodeInternals` makes them and pages do not load them. */
   declare receipts: Receipts | undefined;
   declare userWrites: UserWrites | undefined;
@@ -113,6 +116,7 @@ export class NodeServices<OwnRole extends Role = Role> {
       },
       effects: {
         checksums: (peer, message) => this.checksums.onMessage(peer, message),
+        history: (peer, message) => this.history?.onMessage(peer, message),
         rechecked: (user, prefix) => this.access.rechecked(user, prefix),
         discovered: (addresses, teller) => {
           if (this.#driver.options.peerExchange ?? true)

@@ -28,12 +28,20 @@ import { type CaughtUpOptions, caughtUp } from "./caught-up.ts";
 import { type ClientStatus, clientStatus } from "./client-status.ts";
 import type { Condition } from "./condition.ts";
 import { type DeliverOptions, deliver } from "./deliver.ts";
+import type { History } from "./history/history.ts";
+import type { HistoryKeeper } from "./history/keeper.ts";
 import { type LeaveOptions, type LeaveReport, leave, mayHoldOwnWrites } from "./leave.ts";
 import type { MetricsRegistry } from "../../basics/metrics.ts";
 import { clientsOf } from "../../clients/serving/protocol.ts";
 import type { NodeServices } from "./node-services.ts";
 import { RECOVER_OPTIONS, type RecoverOptions, type RecoveryReport, recoverGroups } from "./recovery.ts";
 import { type ListGroupsOptions, type ListedGroup, listStoredGroups } from "./stored-groups.ts";
+
+/** The options of {@link Node.delete}. */
+export interface DeleteOptions extends SignalOptions {
+  /** Also removes the group's content from the history of every member. Default false. */
+  readonly erase?: boolean;
+}
 
 const services = new WeakMap<BaseNode, NodeServices>();
 
@@ -63,6 +71,34 @@ export class Node extends BaseNode {
   /** The member's phase. Undefined on a client, a tab and a server of a fleet. */
   get phase(): MemberPhase | undefined {
     return this.#services.stored && this.#services.members.membership.phase;
+  }
+
+  /**
+   * The past of this member's groups (*preview*): by default seven days of changes, which can be listed, read and taken back. Throws
+   * `INVALID_OPTIONS` on a client, in a browser and on a server of a fleet, and `CLOSED`.
+   */
+  get history(): History {
+    return this.#keeper().history;
+  }
+
+  #keeper(): HistoryKeeper {
+    this.#driver.checkOpen();
+    const { history } = this.#services;
+    if (history === undefined) throw invalid("only a member outside a browser and a fleet has a history");
+    return history;
+  }
+
+  /**
+   * Deletes a group as {@link BaseNode.delete} does. The members keep its content in their {@link history}, unless `erase` is true.
+   * That option removes it as `History.erase` does, but spares the groups below the id.
+   */
+  override async delete(id: GroupId, options: DeleteOptions = {}): Promise<void> {
+    checkNames("delete", options, { erase: true, signal: true });
+    const { erase = false, ...rest } = options;
+    if (typeof erase !== "boolean") throw invalid("erase must be true or false");
+    // A fleet keeps no history.
+    if (!erase || this.#services.fleet !== undefined) return await super.delete(id, rest);
+    await this.#keeper().eraseWith(id, rest.signal, () => super.delete(id, rest));
   }
 
   /**

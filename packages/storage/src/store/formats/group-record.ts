@@ -6,7 +6,7 @@
  * | field      | bytes                                                                                   |
  * |------------|-----------------------------------------------------------------------------------------|
  * | version    | 1: 1, or 2 with a body in parts                                                         |
- * | flags      | 1: bit 0 degraded, bit 1 the body lies apart                                            |
+ * | flags      | 1: bit 0 degraded, bit 1 the body lies apart, bit 2 the journal leads to this snapshot  |
  * | epoch      | 4                                                                                       |
  * | generation | 4: number of the snapshot within its epoch, from 1 on; 0: there is none, and no body    |
  * | sequence   | 6: number of the first journal record at or behind the position                         |
@@ -43,6 +43,7 @@ const VERSION = 1;
 const VERSION_PARTS = 2;
 const DEGRADED = 1;
 const APART = 2;
+const FOLLOWS_JOURNAL = 4;
 const EPOCH_AT = 2;
 const GENERATION_AT = 6;
 const SEQ_AT = 10;
@@ -65,10 +66,19 @@ export interface Mark {
   readonly seq: number;
   readonly isApart: boolean;
   readonly parts: Parts | undefined;
+  /** See `GroupSnapshot.followsJournal`. Release 0.6.0 ignores this flag, and never sets it. */
+  readonly followsJournal: boolean;
 }
 
 /** The journal's start: what a group has of which no snapshot was taken. */
-export const NO_MARK: Mark = { generation: 0, position: 0, seq: 0, isApart: false, parts: undefined };
+export const NO_MARK: Mark = {
+  generation: 0,
+  position: 0,
+  seq: 0,
+  isApart: false,
+  parts: undefined,
+  followsJournal: false,
+};
 
 /** What of a record is known only when it is written. */
 export interface RecordHead {
@@ -76,6 +86,7 @@ export interface RecordHead {
   readonly seq: number;
   readonly takenAt: number;
   readonly isDegraded: boolean;
+  readonly followsJournal?: boolean;
 }
 
 /** Generation, sequence and time, while they are not known. */
@@ -117,7 +128,8 @@ export function draftRecord(
 
 /** Fills in what was left open, and seals the record. */
 export function finishRecord(record: Uint8Array, fields: RecordHead, seed: number): void {
-  record[1] = ((record[1] as number) & APART) | (fields.isDegraded ? DEGRADED : 0);
+  const flags = (fields.isDegraded ? DEGRADED : 0) | (fields.followsJournal === true ? FOLLOWS_JOURNAL : 0);
+  record[1] = ((record[1] as number) & APART) | flags;
   putUint32(record, GENERATION_AT, fields.generation);
   putUint48(record, SEQ_AT, fields.seq);
   putUint48(record, TAKEN_AT, fields.takenAt);
@@ -140,7 +152,7 @@ export function emptyRecord(
 /** A copy of a record with another flag. */
 export function withDegraded(record: Uint8Array, key: string, isDegraded: boolean): Uint8Array {
   const copy = Uint8Array.from(record);
-  copy[1] = ((copy[1] as number) & APART) | (isDegraded ? DEGRADED : 0);
+  copy[1] = ((copy[1] as number) & ~DEGRADED) | (isDegraded ? DEGRADED : 0);
   writeSeal(copy, recordSeed(key));
   return copy;
 }
@@ -223,7 +235,8 @@ export function markOf(record: Uint8Array): Mark {
   const reader = new Reader(record, HEAD_BYTES);
   const position = reader.uint();
   const parts = readParts(record, reader);
-  return { generation: generationOf(record), position, seq: getUint48(record, SEQ_AT), isApart, parts };
+  const followsJournal = ((record[1] as number) & FOLLOWS_JOURNAL) !== 0;
+  return { generation: generationOf(record), position, seq: getUint48(record, SEQ_AT), isApart, parts, followsJournal };
 }
 
 function readParts(record: Uint8Array, reader: Reader): Parts | undefined {

@@ -10,11 +10,13 @@
  * | `u` G E I              | these parts are to be removed unless a record refers to them (see loose-parts.ts)   |
  * | `e` G                  | what the group is at the end of its journal (see journal-end.ts)                    |
  * | `k` G                  | the last events before its newest snapshot (see earlier-events.ts)                  |
+ * | `i` G N                | the summary of chapter N of the group's history (see chapter.ts)                    |
+ * | `h` G N I              | piece I of that chapter                                                             |
  * | `x` G                  | epochs below the group's are still to be swept                                      |
  * | `q` G kind E rest `!` C | a damaged record as it was found: kind `c`, `s`, `p` or `j`; C tells contents apart |
  * | `q` `n` key `!` C      | a damaged node record, or a damaged key                                             |
  * | `o` G E                | a superseded state that was kept                                                    |
- * | `m` letter G rest      | a note of a client or a feed (see group-note.ts)                                    |
+ * | `m` letter G rest      | a note of a client, a feed or the history (see group-note.ts)                       |
  * | `r` day name           | a receipt (see receipt-store.ts)                                                    |
  * | `na`, `nb`             | node record                                                                         |
  * | `j`                    | no journal goes on behind its group's newest record (see journal-tails.ts)          |
@@ -36,6 +38,10 @@ export const SWEEP_SPACE = "x";
 export const QUARANTINE_SPACE = "q";
 export const SUPERSEDED_SPACE = "o";
 export const NOTE_SPACE = "m";
+export const SUMMARY_SPACE = "i";
+export const PIECE_SPACE = "h";
+/** The notes of the kind `h`, which say who has written. They expire with the history. */
+export const AUTHOR_SPACE = "mh";
 /** @internal For the other packages of this project. */
 export const RECEIPT_SPACE = "r";
 export const NODE_KEYS = ["na", "nb"] as const;
@@ -52,9 +58,11 @@ export const GROUP_SPACES: readonly string[] = [
   SWEEP_SPACE,
   QUARANTINE_SPACE,
   SUPERSEDED_SPACE,
+  SUMMARY_SPACE,
+  PIECE_SPACE,
 ];
 /** The spaces that can hold much of a group. A client retains its confirmed writes in notes of the kind `r`. */
-export const BULK_SPACES: readonly string[] = [...GROUP_SPACES, `${NOTE_SPACE}r`];
+export const BULK_SPACES: readonly string[] = [...GROUP_SPACES, `${NOTE_SPACE}r`, AUTHOR_SPACE];
 
 /** Which of a group's two records. */
 export type Slot = 0 | 1;

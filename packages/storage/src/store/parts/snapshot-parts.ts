@@ -9,7 +9,7 @@
  */
 import { Reader, Writer } from "@coppice/crdt";
 import { type Codec } from "#platform";
-import type { Entry, StorageBackend } from "../../backend.ts";
+import type { Entry } from "../../backend.ts";
 import { StorageError } from "../../error.ts";
 import { checkSeal, decodeSealed, seal, SEAL_BYTES } from "../../checksum.ts";
 import type { Parts } from "../formats/group-record.ts";
@@ -75,8 +75,12 @@ export interface StoredPart {
   readonly value: Uint8Array | undefined;
 }
 
+interface PartSource {
+  getMany(keys: readonly string[]): Promise<(Uint8Array | undefined)[]>;
+}
+
 /** Every part that a snapshot should have, a few at a time. */
-export async function* storedParts(backend: StorageBackend, owner: Owner, parts: Parts): AsyncGenerator<StoredPart[]> {
+export async function* storedParts(backend: PartSource, owner: Owner, parts: Parts): AsyncGenerator<StoredPart[]> {
   const name = partsName(owner.key, owner.epoch, parts.id);
   for await (const indexes of inBatches(parts.bodyBytes)) {
     const values = await backend.getMany(indexes.map((index) => partKey(name, index)));
@@ -97,7 +101,7 @@ function readPart({ key, index, value }: StoredPart, { bodyBytes }: Parts): Pack
 }
 
 /** The whole snapshot. Throws `CORRUPT` for a damaged part, and `IO` when whole ones cannot be unpacked. */
-export async function joinParts(backend: StorageBackend, owner: Owner, parts: Parts): Promise<Uint8Array> {
+export async function joinParts(backend: PartSource, owner: Owner, parts: Parts): Promise<Uint8Array> {
   let body = new Uint8Array();
   for await (const batch of storedParts(backend, owner, parts)) {
     const pieces = batch.map((part) => ({ piece: readPart(part, parts), at: part.index * PART_BYTES }));
