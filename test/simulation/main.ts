@@ -29,6 +29,7 @@ const USAGE = `node test/dist/simulation/main.js [options]
   --feeds       the same, with change feeds and keys that expire
   --attachments clients or devices that store, keep, evict and delete files; takes --seeds, --from and --trace
   --spaces      three people whose devices share spaces; takes --seeds, --from and --trace
+  --history     three members and a client that read, revert and erase the past; takes --seeds, --from and --trace
   --exhaustive L   instead of seeds: every sequence of L actions, with a crash at every step of the disk`;
 
 const PROGRESS_MS = 10_000;
@@ -68,6 +69,7 @@ async function main(): Promise<void> {
       feeds: { type: "boolean", default: false },
       attachments: { type: "boolean", default: false },
       spaces: { type: "boolean", default: false },
+      history: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
   });
@@ -83,7 +85,7 @@ async function main(): Promise<void> {
     if (!(await runSealedSeeds(from, values.trace ? 1 : Number(values.seeds), values.trace))) process.exitCode = 1;
     return;
   }
-  const kind = (["fleet", "membership", "feeds", "devices", "attachments", "spaces"] as const).find(
+  const kind = (["fleet", "membership", "feeds", "devices", "attachments", "spaces", "history"] as const).find(
     (name) => values[name],
   );
   if (values.access || kind !== undefined) {

@@ -1,7 +1,9 @@
-// `npm run sim -- --fleet`, `--membership`, `--feeds`, `--devices`, `--attachments` and `--spaces`: many worlds of whole nodes, or one line by line.
+// `npm run sim -- --fleet`, `--membership`, `--feeds`, `--devices`, `--attachments`, `--spaces` and `--history`: many worlds of whole nodes,
+// or one line by line.
 import { spawnSync } from "node:child_process";
 import { runAttachmentWorld } from "./attachments/run.ts";
 import { runFleetWorld } from "./fleet/world.ts";
+import { runHistoryWorld } from "./history/run.ts";
 import { runDeviceWorld } from "./membership/devices.ts";
 import { runFeedWorld } from "./membership/feeds.ts";
 import { runMembershipWorld } from "./membership/world.ts";
@@ -14,6 +16,7 @@ const WORLDS = {
   devices: runDeviceWorld,
   attachments: runAttachmentWorld,
   spaces: runSpaceWorld,
+  history: runHistoryWorld,
 };
 
 /** A killed node is never closed, so its process keeps it in memory. */
@@ -32,7 +35,7 @@ function runInProcesses(kind: string, from: number, count: number): boolean {
 
 /** Prints what the seeds came to; returns whether all oracles held. */
 export async function runWholeNodes(
-  kind: "fleet" | "membership" | "feeds" | "devices" | "attachments" | "spaces",
+  kind: "fleet" | "membership" | "feeds" | "devices" | "attachments" | "spaces" | "history",
   from: number,
   count: number,
   isTraced: boolean,
