@@ -62,13 +62,5 @@ function planBounded(findings: Findings, [before, after, now]: Three<Store | und
 function trialTransaction(vector: VersionVector): Transaction {
   const actor = actorFromBytes(new Uint8Array(ACTOR_BYTES));
   const stamp = { actor, seq: vector.get(actor) + 1, time: Number.MAX_SAFE_INTEGER };
-  return {
-    ...stamp,
-    delta: new Writer(),
-    serial: 0,
-    scratch: undefined,
-    touched: undefined,
-    begin() {},
-    onRollback() {},
-  };
+  return { ...stamp, delta: new Writer(), serial: 0, scratch: undefined, touched: undefined, begin() {}, onRollback() {} };
 }

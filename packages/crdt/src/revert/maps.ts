@@ -1,15 +1,5 @@
 // Plans the revert of the kernel's maps, key by key.
-import {
-  KIND_GSET,
-  KIND_MAP,
-  KIND_MVREGISTER,
-  KIND_TREE,
-  KIND_TWOPSET,
-  SHAPE_COUNTER,
-  SHAPE_LOG,
-  SHAPE_MAP,
-  shapeOf,
-} from "../kernel/kinds.ts";
+import { KIND_GSET, KIND_MAP, KIND_MVREGISTER, KIND_TREE, KIND_TWOPSET, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
 import { isEveryTrue, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
 import { type MapStore, type RegisterStore, type Store, isChainAlive } from "../kernel/store.ts";
@@ -78,8 +68,7 @@ function staysWhole(map: Place, chains: Chains): boolean {
   // A deleted record or list would come back in part. The field of a struct is never deleted, so it has only become empty.
   if (became !== undefined && is === undefined) return became !== "map" || map.type?.name !== "struct";
   // The restored value would hide the later one, or be hidden by it.
-  const lacks = (stores: readonly Store[], others: readonly Store[]): boolean =>
-    others.some(({ kind }) => !ofKind(stores, kind));
+  const lacks = (stores: readonly Store[], others: readonly Store[]): boolean => others.some(({ kind }) => !ofKind(stores, kind));
   return (was !== undefined && is !== undefined && was !== is) || (lacks(now, before) && lacks(before, now));
 }
 
