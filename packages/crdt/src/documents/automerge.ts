@@ -12,6 +12,7 @@
  */
 import * as A from "@automerge/automerge";
 import { equals } from "uint8arrays/equals";
+import { addRevert } from "#automerge-revert";
 import { unixMs } from "../clock.ts";
 import { Reader, Writer, malformed } from "../codec.ts";
 import { CrdtError } from "../error.ts";
@@ -416,6 +417,7 @@ export function automergeDoc<T extends object = Record<string, unknown>>(): Crdt
   AutomergeView<T>
 > {
   registerRebaser(applyDelta, rebaser);
+  addRevert(applyDelta);
   return {
     name: "automerge",
     create: () => new AutomergeState(A.init<T>()),

@@ -23,7 +23,6 @@ export function planKernel(
   { before, after, now, vector }: RevertStates<KernelState>,
   findings: Findings,
 ): ((state: KernelState, transaction: Transaction) => void) | undefined {
-  const states: Three<KernelState> = [before, after ?? now, now];
   const { kind, shape } = now.root;
   const isBounded = type.name === "boundedcounter";
   const root = new Place(new Cursor(now, undefined, kind), MAP_TYPES.includes(type.name) ? type : undefined);
@@ -31,6 +30,8 @@ export function planKernel(
   const isByValue = isBounded || shape !== SHAPE_MAP || kind === KIND_TWOPSET;
   const isLikeBefore = (state: KernelState): boolean =>
     isByValue ? isEqualValue(type.value(before), type.value(state)) : isSame(root, rootOf(before), rootOf(state));
+  const isLikeNow = after === undefined || (isByValue && isEqualValue(type.value(after), type.value(now)));
+  const states: Three<KernelState> = [before, isLikeNow ? now : after, now];
   if (isByValue && isLikeBefore(states[1])) return undefined;
   const walk = { findings, actors: mapThree(states, ({ actors }) => actors) };
   const roots = mapThree(states, rootOf);
@@ -62,5 +63,13 @@ function planBounded(findings: Findings, [before, after, now]: Three<Store | und
 function trialTransaction(vector: VersionVector): Transaction {
   const actor = actorFromBytes(new Uint8Array(ACTOR_BYTES));
   const stamp = { actor, seq: vector.get(actor) + 1, time: Number.MAX_SAFE_INTEGER };
-  return { ...stamp, delta: new Writer(), serial: 0, scratch: undefined, touched: undefined, begin() {}, onRollback() {} };
+  return {
+    ...stamp,
+    delta: new Writer(),
+    serial: 0,
+    scratch: undefined,
+    touched: undefined,
+    begin() {},
+    onRollback() {},
+  };
 }

@@ -87,7 +87,9 @@ function mayBeRow({ path }: Place): Refusal {
 }
 
 function planRow(walk: Walk, place: Place, [was = {}, became = {}, is]: Three<StoredRow | undefined>): Edit {
-  const set = (row: StoredRow): Edit => ({ write: (at) => void ROWS.nesting.bind(at.parent as Cursor).set(at.key, row) });
+  const set = (row: StoredRow): Edit => ({
+    write: (at) => void ROWS.nesting.bind(at.parent as Cursor).set(at.key, row),
+  });
   if (is === undefined) return set(was);
   const row = new Map<string, Value>(Object.entries(is));
   let isChanged = false;
@@ -136,7 +138,8 @@ export function planLog(walk: Walk, place: Place, stores: Stores): Edit {
   const append = (entries: readonly LogEntry[], removes = false): Edit =>
     change(walk, place, { removes, write: (at) => entries.forEach(({ value }) => appendToLog(at, reveal(value))) });
   const present = logs[2];
-  const isStart = ({ value }: LogEntry, index: number): boolean => isEqualValue(reveal(value), reveal(wanted[index]?.value));
+  const isStart = ({ value }: LogEntry, index: number): boolean =>
+    isEqualValue(reveal(value), reveal(wanted[index]?.value));
   if (present.length <= wanted.length && present.every(isStart))
     return present.length === wanted.length ? {} : append(wanted.slice(present.length));
   if (place.parent !== undefined) return append(wanted, true);

@@ -1,4 +1,5 @@
 // Plans the revert of a list. Elements come back under their ids and at their positions, so concurrent insertions stay in place.
+import type { Cursor } from "../kernel/cursor.ts";
 import { KIND_LWW } from "../kernel/kinds.ts";
 import { liveChild } from "../kernel/map-view.ts";
 import { writeChildRegister } from "../kernel/register.ts";
@@ -20,6 +21,7 @@ export function planList(
   planElement: (id: string) => Write | undefined,
 ): Write | undefined {
   const [before, after, now] = bodies;
+  if (before !== undefined && after === undefined && now === undefined) return copyList(before, planElement);
   const isUntouched = isSame(list, after, now);
   const writes: Write[] = [];
   const spans = new Set<string>();
@@ -45,11 +47,20 @@ export function planList(
     // A span that outlived a concurrent `clear` has no anchor. Only the exact order of `before` needs it removed again.
     if (was !== is && (isUntouched || is === undefined)) writes.push(setText(ANCHOR + span, was));
   }
-  const needsMarker = now === undefined ? after === undefined || writes.length > 0 : writes.length > 0;
-  if (needsMarker && before !== undefined && liveChild(now, EXISTS, KIND_LWW) === undefined)
-    writes.push((at) => writeChildRegister(at, EXISTS, KIND_LWW, null));
+  if (writes.length > 0 && before !== undefined && liveChild(now, EXISTS, KIND_LWW) === undefined) writes.push(create);
   if (writes.length > 0 && !hasElements) findings.changed.add(list.path);
   return inOrder(writes);
+}
+
+/** The copy has the places of removed elements too, because a revert that follows in the same event may rely on them. */
+function copyList(body: MapStore, planElement: (id: string) => Write | undefined): Write | undefined {
+  const copy = (key: string): Write | undefined =>
+    isListPosition(key) ? planElement(key) : setText(key, textAt(body, key));
+  return inOrder([create, ...keysOf(body, undefined).flatMap((key) => (key !== EXISTS && copy(key)) || [])]);
+}
+
+function create(at: Cursor): void {
+  writeChildRegister(at, EXISTS, KIND_LWW, null);
 }
 
 function textAt(body: MapStore | undefined, key: string): string | undefined {

@@ -1,5 +1,16 @@
 // Plans the revert of the kernel's maps, key by key.
-import { KIND_GSET, KIND_MAP, KIND_MVREGISTER, KIND_TREE, KIND_TWOPSET, SHAPE_COUNTER, SHAPE_LOG, SHAPE_MAP, shapeOf } from "../kernel/kinds.ts";
+import {
+  KIND_DWFLAG,
+  KIND_GSET,
+  KIND_MAP,
+  KIND_MVREGISTER,
+  KIND_TREE,
+  KIND_TWOPSET,
+  SHAPE_COUNTER,
+  SHAPE_LOG,
+  SHAPE_MAP,
+  shapeOf,
+} from "../kernel/kinds.ts";
 import { isEveryTrue, writeChildRegister } from "../kernel/register.ts";
 import { clearMap, removeKey } from "../kernel/removal.ts";
 import { type MapStore, type RegisterStore, type Store, isChainAlive } from "../kernel/store.ts";
@@ -36,7 +47,21 @@ export function planStore(walk: Walk, place: Place, stores: Stores): Edit {
   if (place.isCapped) return { write: planCapped(walk, place, maps) };
   if (place.isList) return { write: planList(walk.findings, place, maps, (id) => planKey(walk, place, id, maps)) };
   const writes = keysOf(maps[0], maps[1]).flatMap((key) => planKey(walk, place, key, maps) ?? []);
-  return { write: inOrder([...writes, ...planStamp(walk, place, maps, writes.length > 0)]) };
+  writes.push(...planStamp(walk, place, maps, writes.length > 0));
+  if (
+    place.isTable &&
+    place.parent !== undefined &&
+    before !== undefined &&
+    (writes.length > 0 || (after ?? now) === undefined)
+  )
+    writes.push(keepAlive(before as MapStore));
+  return { write: inOrder(writes) };
+}
+
+/** A nested `rowMap` without rows still has its key while something is left of a removed row. A refresh has the same effect. */
+function keepAlive(table: MapStore): Write {
+  const [key = ""] = table.children.keys();
+  return (at) => void (at.isAlive || writeChildRegister(at, key, KIND_DWFLAG, true));
 }
 
 /** The write takes the cursor of the map. */
@@ -68,7 +93,8 @@ function staysWhole(map: Place, chains: Chains): boolean {
   // A deleted record or list would come back in part. The field of a struct is never deleted, so it has only become empty.
   if (became !== undefined && is === undefined) return became !== "map" || map.type?.name !== "struct";
   // The restored value would hide the later one, or be hidden by it.
-  const lacks = (stores: readonly Store[], others: readonly Store[]): boolean => others.some(({ kind }) => !ofKind(stores, kind));
+  const lacks = (stores: readonly Store[], others: readonly Store[]): boolean =>
+    others.some(({ kind }) => !ofKind(stores, kind));
   return (was !== undefined && is !== undefined && was !== is) || (lacks(now, before) && lacks(before, now));
 }
 

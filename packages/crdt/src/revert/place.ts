@@ -76,7 +76,8 @@ export class Place {
   stores(map: MapStore | undefined, key: string): Store[] {
     const live: Store[] = [];
     for (let store = map?.children.get(key); store !== undefined; store = store.sibling)
-      if (isAlive(store) && (!this.isTable || store.kind === KIND_MVREGISTER || store.kind === KIND_MAP)) live.push(store);
+      if (isAlive(store) && (!this.isTable || store.kind === KIND_MVREGISTER || store.kind === KIND_MAP))
+        live.push(store);
     const exists = this.isTable ? hasRow(live) : !this.isList || ofKind(live, KIND_LWW) !== undefined;
     return exists ? live : [];
   }

@@ -34,7 +34,10 @@ export function planTree(findings: Findings, tree: Place, maps: Maps): Write | u
   const [writes, pins]: [Write[], Write[]] = [[], []];
   for (const { id, now, spot, value, isRemoved } of targets.values()) {
     const count = writes.length;
-    const set = (key: string, content: unknown): Write => (at) => writeChildRegister(at.child(id, KIND_MAP), key, KIND_LWW, content);
+    const set =
+      (key: string, content: unknown): Write =>
+      (at) =>
+        writeChildRegister(at.child(id, KIND_MAP), key, KIND_LWW, content);
     const place = set(PARENT, [spot.parent, spot.parent, spot.position]);
     if (isRemoved) writes.push((at) => void removeKey(at, id));
     else {
@@ -42,7 +45,8 @@ export function planTree(findings: Findings, tree: Place, maps: Maps): Write | u
       if (!isEqualValue(spot, spotOf(now)) || (!hasValue && value === undefined)) writes.push(place);
       // A move that a cycle or a missing parent has cancelled could take effect through the other writes.
       else if (now?.refusals !== 0) pins.push(place);
-      if (!hasValue) writes.push(value === undefined ? (at) => void removeKey(at.child(id, KIND_MAP), VALUE) : set(VALUE, value));
+      if (!hasValue)
+        writes.push(value === undefined ? (at) => void removeKey(at.child(id, KIND_MAP), VALUE) : set(VALUE, value));
     }
     if (writes.length > count) findings.changed.add(tree.pathOf(id));
   }
@@ -69,7 +73,13 @@ function targetsOf(maps: Maps, keep: (id: string) => void): Map<string, Target> 
       if (!isEqualValue(was, became) && !isEqualValue(was, is)) keep(id);
       return items[2];
     };
-    const whole = isWhole ? ([[spots[0], values[0]], [spots[1], values[1]], [spots[2], values[2]]] as const) : undefined;
+    const whole = isWhole
+      ? ([
+          [spots[0], values[0]],
+          [spots[1], values[1]],
+          [spots[2], values[2]],
+        ] as const)
+      : undefined;
     const [spot, value] = [choose(spots, whole), choose(values, whole)];
     const shown = spot ?? spots[2];
     if (shown === undefined) continue;
@@ -84,7 +94,8 @@ function connect(targets: ReadonlyMap<string, Target>, keep: (id: string) => voi
     target.spot = spotOf(target.now) ?? { ...target.spot, parent: TOP };
     keep(target.id);
   };
-  for (const target of targets.values()) if (target.spot.parent !== TOP && !targets.has(target.spot.parent)) giveWay(target);
+  for (const target of targets.values())
+    if (target.spot.parent !== TOP && !targets.has(target.spot.parent)) giveWay(target);
   const connected = new Set<Target>();
   for (const start of targets.values()) {
     const path = new Set<Target>();

@@ -1,0 +1,102 @@
+// Three writers of one group, and reverts among them.
+import { expect } from "vitest";
+import { createActor } from "../actor.ts";
+import { CLOCK_EPOCH_MS } from "../clock.ts";
+import type { Random } from "../testing/random.ts";
+import { TestReplica, assertConvergent, syncAll } from "../testing/test-replica.ts";
+import type { AnyCrdtType, Transaction } from "../type.ts";
+import { planRevert } from "./plan-revert.ts";
+import type { RevertPlan } from "./plan.ts";
+import type { Subject } from "./subjects.test-support.ts";
+
+export type Replica = TestReplica<unknown, unknown, unknown, unknown>;
+
+/** An encoded state, and what a reader saw of it. */
+export interface Moment {
+  readonly body: Uint8Array;
+  readonly value: unknown;
+}
+
+export class World {
+  readonly subject: Subject;
+  /** The type by which the reverting node knows the group. */
+  readonly known: AnyCrdtType;
+  readonly replicas: readonly [Replica, Replica, Replica];
+  #transaction: Transaction | undefined;
+
+  /** A process has another actor in each epoch. */
+  constructor(subject: Subject, known: AnyCrdtType = subject.type, epoch = 0) {
+    [this.subject, this.known] = [subject, known];
+    const mutator = (state: unknown, transaction: Transaction): unknown =>
+      subject.type.mutator(state, (this.#transaction = transaction));
+    let ticks = epoch * 1e6;
+    const replica = (index: number): Replica => {
+      const actor = createActor(new Uint8Array(8).fill(index), new Uint8Array(8).fill(epoch));
+      return new TestReplica(
+        { ...subject.type, mutator },
+        actor,
+        () => CLOCK_EPOCH_MS + 1e9 + ((index * 7) % 5) + ticks++,
+      );
+    };
+    this.replicas = [replica(1), replica(2), replica(3)];
+  }
+
+  get value(): unknown {
+    const [{ state }, { subject }] = [this.replicas[0], this];
+    return subject.read ? subject.read(state as never) : subject.type.value(state);
+  }
+
+  get moment(): Moment {
+    return { body: this.subject.type.encode(this.replicas[0].state), value: this.value };
+  }
+
+  /** Makes concurrent edits, and lets all writers see them. */
+  play(random: Random, edits: number): Moment {
+    for (let count = 0; count < edits; count++) {
+      random.pick(this.replicas).mutate((mutator) => this.subject.edit(mutator as never, random));
+      if (random.chance(0.15)) syncAll(this.replicas);
+    }
+    return this.sync();
+  }
+
+  sync(): Moment {
+    syncAll(this.replicas);
+    assertConvergent(this.replicas);
+    return this.moment;
+  }
+
+  /** Makes an edit that all writers see. */
+  edit<Mutator>(change: (mutator: Mutator) => unknown): Moment {
+    this.replicas[1].mutate((mutator) => change(mutator as Mutator));
+    return this.sync();
+  }
+
+  plan(before: Moment, after?: Moment, replica: Replica = this.replicas[0]): RevertPlan<unknown> {
+    const { known } = this;
+    const { state: now, vector } = replica;
+    return planRevert(known, {
+      before: known.decode(before.body),
+      after: after && known.decode(after.body),
+      now,
+      vector,
+    });
+  }
+
+  write(plan: RevertPlan<unknown>, replica: Replica = this.replicas[0], then = (): void => {}): void {
+    if (plan.outcome !== "reverted") return;
+    const event = replica.mutate(() => {
+      plan.write(replica.state, this.#transaction as Transaction);
+      then();
+    });
+    expect(event).toBeDefined();
+  }
+
+  /** Reverts on one writer, without telling the others. */
+  revert(before: Moment, after?: Moment, replica: Replica = this.replicas[0]): RevertPlan<unknown> {
+    const canonical = replica.canonical();
+    const plan = this.plan(before, after, replica);
+    expect(replica.canonical()).toBe(canonical);
+    this.write(plan, replica);
+    return plan;
+  }
+}
