@@ -10,9 +10,9 @@ import { isEqualValue } from "../value-equality.ts";
 import {
   type Backend,
   type Element,
+  ElementIds,
   type Marks,
   type Part,
-  elementsById,
   elementsOf,
   isObject,
   isSame,
@@ -30,13 +30,14 @@ interface Document {
   readonly doc: A.Doc<unknown>;
 }
 
+type Objects = readonly [before: Part, after: Part | undefined, now: Part];
 type Step = (backend: Backend) => void;
 type Place = string | number;
 type Datatype = Parameters<Backend["put"]>[3];
 
 const planAutomerge: Planner<Document> = (type, { before, after, now }, findings) => {
   const roots = mapThree([before, after ?? now, now], ({ doc }) => readDocument(doc));
-  const reverting = new Reverting(findings);
+  const reverting = new Reverting(findings, new ElementIds(roots[2].backend));
   if (!isSame(roots[0], roots[1])) reverting.object([], roots);
   const { steps } = reverting;
   if (steps.length === 0) return undefined;
@@ -58,17 +59,19 @@ const planAutomerge: Planner<Document> = (type, { before, after, now }, findings
 class Reverting {
   readonly steps: Step[] = [];
   readonly #findings: Findings;
+  readonly #ids: ElementIds;
 
-  constructor(findings: Findings) {
+  constructor(findings: Findings, ids: ElementIds) {
+    this.#ids = ids;
     this.#findings = findings;
   }
 
-  object(path: readonly Place[], [before, after, now]: Three<Part>): void {
+  object(path: readonly Place[], [before, after, now]: Objects): void {
     const isUntouched = isSame(after, now);
-    const parts: Three<Part> = [before, isUntouched ? now : after, now];
+    const parts: Objects = [before, isUntouched ? now : after, now];
     if (now.type === "text" || now.type === "list") return this.#sequence(path, parts);
-    for (const key of new Set([...before.children.keys(), ...after.children.keys()])) {
-      const values = mapThree(parts, ({ children }) => children.get(key));
+    for (const key of new Set([...before.children.keys(), ...(after?.children.keys() ?? [])])) {
+      const values = mapThree(parts, (part) => part?.children.get(key));
       // Later edits rely on the stamp of an editor's version.
       if (path.length === 0 && !isUntouched && !values[0] && requiredVersion([String(key)]) > 1) continue;
       this.#value([...path, key], now.id, key, values);
@@ -96,6 +99,9 @@ class Reverting {
       }
     }
     if (isSame(before, now)) return;
+    // A program often creates a deleted collection again, empty. Two strings are not joined, because each may be a plain value.
+    if (before && !after && before.type === now?.type && isObject(now.type) && !now.content[1])
+      return this.object(path, [before, undefined, now]);
     this.#note(isUntouched ? "changed" : "kept", path);
     if (isUntouched)
       this.steps.push((backend) =>
@@ -103,9 +109,9 @@ class Reverting {
       );
   }
 
-  #sequence(path: readonly Place[], parts: Three<Part>): void {
+  #sequence(path: readonly Place[], parts: Objects): void {
     const now = parts[2];
-    const [was, became, is] = mapThree(parts, elementsById);
+    const [was, became, is] = mapThree(parts, (part) => this.#ids.elementsOf(part));
     const restored = restoredElements(now, was, became, is);
     const edits: Edit[] = [];
     for (const [id, element] of [...is, ["", undefined] as const]) {
@@ -165,7 +171,7 @@ function restoredElements(now: Part, was: Elements, became: Elements, is: Elemen
     if (present !== undefined) index = present.index + present.width;
     if (present !== undefined || became.has(id)) continue;
     // Only later insertions can stand between an element and its predecessor.
-    if (became !== is) index = Math.max(index, positionOf(now, id));
+    if (became !== is && now.type === "text") index = Math.max(index, positionOf(now, id));
     if (restored.get(index)?.push(element) === undefined) restored.set(index, [element]);
   }
   return restored;

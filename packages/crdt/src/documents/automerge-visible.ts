@@ -118,8 +118,32 @@ export function elementsOf({ backend, id, content, children }: Part): Element[] 
   return elements;
 }
 
-/** The elements by their ids, which are the same in all versions of a document. */
-export function elementsById(part: Part | undefined): Map<string, Element> {
-  if (part === undefined) return new Map();
-  return new Map(elementsOf(part).map((element) => [part.backend.getCursor(part.id, element.index), element]));
+/** Finds the ids of elements, which are the same in all versions of a document. */
+export class ElementIds {
+  readonly #latest: Backend;
+  /** By the operation that has replaced the value of a list's element. Automerge has cursors only for texts. */
+  #replaced: Map<string, string> | undefined;
+
+  constructor(latest: Backend) {
+    this.#latest = latest;
+  }
+
+  elementsOf(part: Part | undefined): Map<string, Element> {
+    if (part === undefined) return new Map();
+    const idOf = ({ index, content }: Element): string =>
+      part.type === "text" ? part.backend.getCursor(part.id, index) : this.#inList((content as Part).id);
+    return new Map(elementsOf(part).map((element) => [idOf(element), element]));
+  }
+
+  #inList(operation: string): string {
+    if (this.#replaced === undefined) {
+      this.#replaced = new Map();
+      for (const change of this.#latest.getChanges([])) {
+        const { actor, startOp, ops } = A.decodeChange(change);
+        for (const [index, { elemId, insert }] of (ops as { elemId?: string; insert?: boolean }[]).entries())
+          if (elemId !== undefined && insert !== true) this.#replaced.set(`${startOp + index}@${actor}`, elemId);
+      }
+    }
+    return this.#replaced.get(operation) ?? operation;
+  }
 }

@@ -107,7 +107,8 @@ class Reverting {
     const isUntouched = this.#content.isSameEntry(after, now);
     const [was, became, is] = mapThree(items, typeIn);
     const isOneType = items.every((item) => Y.compareIDs(item?.id ?? null, now?.id ?? null));
-    if (was && is && (isOneType || (isUntouched && isEqualValue(kindOf(was), kindOf(is)))))
+    // A type that was created again after its deletion gets the former content too.
+    if (was && is && (isOneType || isUntouched || after === undefined) && isEqualValue(kindOf(was), kindOf(is)))
       return this.type(path, [was, became, is]);
     this.#note(isUntouched ? "changed" : "kept", path);
     if (!isUntouched) return;

@@ -125,6 +125,26 @@ describe("documents", () => {
     expect(world.sync().value).toEqual({ text: "oldnew", map: { a: "old", b: "new", c: "new" } });
   });
 
+  test("an undelete fills the collections of a re-created Automerge document, and keeps its strings", () => {
+    const write = (title: string) => (mutator: AutomergeMutator<Record<string, unknown>>) =>
+      mutator.change((draft) => void Object.assign(draft, { title, items: [title], byName: { [title]: 1 } }));
+    const before = worldOf(automergeDoc()).edit(write("old"));
+    const { world, edit } = worldOf(automergeDoc(), 1);
+    const empty = world.moment;
+    edit(write("new"));
+    expect(world.revert(before, empty)).toMatchObject({ changed: ["byName/old", "items"], kept: ["title"] });
+    expect(world.sync().value).toEqual({ title: "new", items: ["old", "new"], byName: { old: 1, new: 1 } });
+  });
+
+  test("an undo in Automerge does not bring back a replaced element beside its later value", () => {
+    const { world, edit } = worldOf(automergeDoc<{ items: number[] }>());
+    const before = edit((mutator) => mutator.change((draft) => void (draft.items = [1, 1])));
+    const after = edit((mutator) => mutator.change(({ items }) => void (items[0] = items[1] = 2)));
+    edit((mutator) => mutator.change(({ items }) => void (items[1] = 3)));
+    expect(world.revert(before, after)).toMatchObject({ changed: ["items/0"], kept: ["items/1"] });
+    expect(world.sync().value).toEqual({ items: [1, 3] });
+  });
+
   test("an undo in Automerge keeps later values and increments", () => {
     type Data = { a: number; b: number; count: A.Counter; text: string };
     const { world } = worldOf(automergeDoc<Data>());
@@ -145,20 +165,35 @@ describe("documents", () => {
 describe("large groups", { tags: "deep" }, () => {
   const ids = Array.from({ length: 20_000 }, (_, index) => `n${index}`);
 
+  /** On one writer alone. Returns the views of the earlier state and of the reverted one. */
+  function emptyAndGoBack<Type extends crdt.AnyCrdtType>(
+    type: Type,
+    ...[fill, empty]: ((mutator: crdt.MutatorOf<Type>) => unknown)[]
+  ): crdt.MutatorOf<Type>[] {
+    const { world } = worldOf(type);
+    const [writer] = world.replicas;
+    writer.mutate(fill as (mutator: unknown) => unknown);
+    const body = type.encode(writer.state);
+    writer.mutate(empty as (mutator: unknown) => unknown);
+    world.write(world.plan({ body, value: undefined }));
+    return [type.decode(body), writer.state].map((state) => type.view(state) as crdt.MutatorOf<Type>);
+  }
+
   test("a chain of nodes that is deeper than the stack comes back", () => {
-    const { world, edit } = worldOf(crdt.tree());
-    const before = edit((tree) => ids.forEach((id, index) => tree.create(id, index, ids[index - 1])));
-    edit((tree) => tree.delete("n1"));
-    expect(world.revert(before).outcome).toBe("reverted");
-    const tree = crdt.tree().view(world.replicas[0].state as never);
-    expect(ids.map((id) => tree.parent(id))).toEqual([undefined, ...ids.slice(0, -1)]);
+    const [, tree] = emptyAndGoBack(
+      crdt.tree(),
+      (nodes) => ids.forEach((id, index) => nodes.create(id, index, ids[index - 1])),
+      (nodes) => nodes.delete("n1"),
+    );
+    expect(ids.map((id) => tree?.parent(id)).join()).toBe([undefined, ...ids.slice(0, -1)].join());
   });
 
   test("a list with a long chain of anchors comes back", () => {
-    const { world, edit } = worldOf(crdt.list());
-    const before = edit((list) => ids.forEach((id) => list.insert(list.length >> 1, id)));
-    edit((list) => list.clear());
-    world.revert(before);
-    expect(world.value).toEqual(before.value);
+    const [before, list] = emptyAndGoBack(
+      crdt.list(),
+      (items) => ids.forEach((id) => items.insert(items.length >> 1, id)),
+      (items) => items.clear(),
+    );
+    expect(JSON.stringify(list?.range())).toBe(JSON.stringify(before?.range()));
   });
 });

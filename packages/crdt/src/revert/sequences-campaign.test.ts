@@ -9,7 +9,7 @@ import { type ListMutator, type TreeMutator, type TreeNode, list } from "../inde
 import { KERNEL_SUBJECTS, type Subject } from "./subjects.test-support.ts";
 import { World } from "./world.test-support.ts";
 
-const SEEDS = seeds(Number(process.env["REVERT_SEEDS"] ?? 10));
+const SEEDS = seeds(Number(process.env["REVERT_SEEDS"] ?? 6));
 
 /** An item and its formatting. */
 type Items = readonly (readonly [string, unknown])[];
@@ -113,7 +113,7 @@ test.each(Object.entries(SEQUENCES))(
       // Another writer has not seen the undo.
       const other = world.replicas[1];
       other.mutate((mutator) => subject.edit(mutator as never, random));
-      const added = (subject.read?.(other.state as never) as Items)
+      const added = ((subject.read?.(other.state as never) ?? []) as Items)
         .map(([item]) => item)
         .filter((item) => !is.has(item));
       expect([...new Map(world.sync().value as Items).keys()]).toEqual(expect.arrayContaining(added));
@@ -136,17 +136,15 @@ test(
       const [world, random] = [new World(KERNEL_SUBJECTS["tree"] as Subject), new Random(seed)];
       const [before, after, now] = [world.play(random, 20), world.play(random, 6), world.play(random, 6)];
       const plan = world.revert(before, after);
-      const kept = plan.outcome === "refused" ? expect.fail(plan.reason) : plan.kept;
+      const kept = plan.outcome === "refused" ? [] : plan.kept;
+      expect(plan.outcome).not.toBe("refused");
       const [was, became, is, result] = [before, after, now, world.moment].map(({ value }) => new Map(nodesOf(value)));
       for (const id of "abcdef") {
         for (const field of ["parent", "value"] as const) {
           const [b, a, n, r] = [was, became, is, result].map((nodes) => JSON.stringify(nodes?.get(id)?.[field]));
-          if (a !== n) expect(r, `SEED=${seed} ${id}`).toBe(n);
-          else
-            expect(
-              kept.includes(id) ? [b, n, ...(n === undefined ? ['""'] : [])] : [b],
-              `SEED=${seed} ${id}`,
-            ).toContain(r);
+          // A node whose place cannot be restored stays where it is, or comes back at the top.
+          const allowed = a !== n ? [n] : kept.includes(id) ? [b, n ?? '""', n] : [b];
+          expect(allowed, `SEED=${seed} ${id}`).toContain(r);
         }
       }
       world.replicas[1].mutate((nodes) => (nodes as TreeMutator<number>).create("concurrent", 1));

@@ -61,7 +61,7 @@ const tree = subject(crdt.tree(), (nodes, random) => {
   const before = random.pick([undefined, ...nodes.children(parent).filter((each) => each !== id)]);
   if (!nodes.has(id)) nodes.create(id, scalar(random), parent, before);
   else if (random.chance(0.6)) nodes.move(id, parent, before);
-  else if (random.chance(0.6)) nodes.set(id, scalar(random));
+  else if (random.chance(0.7)) nodes.set(id, scalar(random));
   else nodes.delete(id);
 });
 

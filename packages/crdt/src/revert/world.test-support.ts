@@ -1,4 +1,5 @@
 // Three writers of one group, and reverts among them.
+/* oxlint-disable vitest/no-standalone-expect -- tests call these methods. */
 import { expect } from "vitest";
 import { createActor } from "../actor.ts";
 import { CLOCK_EPOCH_MS } from "../clock.ts";
