@@ -132,6 +132,7 @@ const CALLS: Calls = {
   "KeyRingOptions attach": (odd) => createKeyRing().attach(node, odd),
   "MutateOptions batch": (odd) => views.batch(() => {}, odd),
   "MutateOptions transact": (odd) => collections.transact(() => table.put({ id: 1 }), odd),
+  "WaitOptions take": (odd) => withExtra(views, "take", 1, odd),
   "ReadBarrierOptions readBarrier": (odd) => views.readBarrier(odd),
   "SubscribeOptions subscribe": (odd) => views.subscribe(() => {}, odd),
   "PresenceOptions set": (odd) => views.presence.set(1, odd),

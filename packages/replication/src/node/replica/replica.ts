@@ -2,7 +2,14 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { onAbort } from "@coppice/storage/basics";
 import "@coppice/storage/dispose-symbols";
-import { type Actor, type AnyCrdtType, type CrdtType, keptResult } from "@coppice/crdt";
+import {
+  type Actor,
+  type AnyCrdtType,
+  type CrdtType,
+  type PnCounterMutator,
+  type PnCounterView,
+  keptResult,
+} from "@coppice/crdt";
 import { isBytes } from "@coppice/crdt/realm";
 import { type GroupId, formatGroupId } from "@coppice/storage";
 import { ChangeStream } from "./change-stream.ts";
@@ -309,6 +316,22 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
    */
   readBarrier(options: ReadBarrierOptions): Promise<void> {
     return this.#host.readBarrier(options);
+  }
+
+  /**
+   * Sells `amount` from a `pnCounter` through a majority of the members. Resolves with true if it has subtracted the amount, and with
+   * false if the value is too low. All sales together never exceed the increments; a plain `decrement` is not checked. Preview.
+   *
+   * If it rejects, nothing is sold: with `TIMEOUT` if no majority answers within `timeoutMs` (10 000 by default); with
+   * `ACK_UNAVAILABLE` on a client, a tab or a server of a fleet, and on a storage that cannot sync; with `INVALID_OPTIONS` for another
+   * type, or an amount that is not a positive integer; on abort with the signal's reason; and with the errors that `mutate` throws.
+   */
+  async take(
+    this: Replica<number, PnCounterMutator, PnCounterView>,
+    amount = 1,
+    options: WaitOptions = {},
+  ): Promise<boolean> {
+    return await this.#host.take(amount, options);
   }
 
   /** The phase, size and lag of the group on this node. */

@@ -51,6 +51,12 @@ export class FleetHost extends GroupHost {
     throw new ReplicationError("ACK_UNAVAILABLE", message);
   }
 
+  override take(): never {
+    const message =
+      "a server of a fleet cannot take from a stock; use a cluster of members, or a transaction of the database";
+    throw new ReplicationError("ACK_UNAVAILABLE", message);
+  }
+
   /** The journal refuses the events of a group that another server has deleted, although the commit succeeds. */
   protected override committed(_sync: boolean, signal: AbortSignal | undefined): Acknowledgement | undefined {
     // Every commit of the database is on stable storage.

@@ -1,4 +1,5 @@
 // The role of a member: it replicates with peers that it trusts, remembers where they are, and may serve clients.
+import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, type NodeRecord, domainOf, encodeGroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { openAccounts } from "#accounts";
@@ -8,6 +9,7 @@ import type { Group } from "../../core/directory/group.ts";
 import { ARRIVAL_NOTE } from "../../core/sync/deletions/awaited-restores.ts";
 import { DELETIONS_NOTE } from "../../core/sync/deletions/deletion-records.ts";
 import { CONFIRMED_NOTE } from "../../core/sync/consistency/stored-confirmations.ts";
+import { closed } from "../../error.ts";
 import { Driver } from "../../node/driver.ts";
 import type { EarlyEvents } from "../../node/early-events.ts";
 import { activate, tryToLoad } from "../../node/groups.ts";
@@ -20,7 +22,7 @@ import { type GroupName, ReadBarrier, type ReadDemand } from "../../node/replica
 import { ANY_HOLDER } from "../../node/replica/session-token.ts";
 import { clientsOf } from "../../clients/serving/protocol.ts";
 import type { Link, PeerId, Transport } from "../../transport.ts";
-import { WAIT_MS } from "../../basics/waiting.ts";
+import { WAIT_MS, type WaitOptions } from "../../basics/waiting.ts";
 import { AbsentGroups, PROBE_MS, whileSelected } from "./absent-groups.ts";
 import { dropClients, serveClients } from "./client-links.ts";
 import { replayInTurns } from "./replays.ts";
@@ -28,6 +30,7 @@ import { KnownPeers, toDial } from "./known-peers.ts";
 import type { NodeServices } from "./node-services.ts";
 import { mayReclaim } from "./reclaiming.ts";
 import { repeatRechecks } from "./repeated-rechecks.ts";
+import { Sales } from "./sales/sales.ts";
 import { keepKnownMembers } from "./stored-members.ts";
 import { type DeleteGroup, Subdocuments } from "./subdocuments.ts";
 
@@ -42,6 +45,7 @@ export class MemberRole extends LocalRole {
     return deleting;
   };
   readonly subdocuments: Subdocuments = new Subdocuments(this.driver, this.deleteAlone);
+  readonly #sales: Sales = new Sales(this);
   readonly #services: NodeServices;
   readonly #clientEvents: EarlyEvents | undefined;
   readonly #known: KnownPeers;
@@ -174,6 +178,8 @@ export class MemberRole extends LocalRole {
 
   /** The last groups of a first copy may have arrived since the last tick. */
   override async checkpoint(): Promise<void> {
+    // This is the last commit of a node that closes.
+    if (this.isClosing) this.interruptSales(closed());
     await super.checkpoint();
     this.#services.members.membership.advance();
   }
@@ -281,6 +287,14 @@ export class MemberRole extends LocalRole {
       const isHeard = (): boolean => trusted.some((peer) => peers.get(peer.id) === peer);
       return probes.ask(key, typeName, signal).then((isUnknown) => isUnknown && isHeard());
     });
+  }
+
+  take(group: Group, type: AnyCrdtType, amount: number, options: WaitOptions): Promise<boolean> {
+    return this.#sales.take(group, type, amount, options);
+  }
+
+  interruptSales(reason: Error): void {
+    this.#sales.interrupt(reason);
   }
 
   isOut(): boolean {
