@@ -38,6 +38,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["feeds", "a write with a change feed beside one without, delay and backlog; starts PostgreSQL: two minutes"],
   ["expiry", "three members serve a million expiring keys while one is replaced: five minutes"],
   ["restarts", "outcomes of writes while daemons restart in turn: a minute"],
+  ["stock", "take beside majority writes, with 1 and 64 callers at one of three members: half a minute"],
   ["cluster", "five daemons: creating and verifying 90 000 groups, a kill, a join: some minutes"],
   ["fleet", "servers on one PostgreSQL, which it starts: scaling, a million groups, deploys: five minutes"],
   ["clients", "a node with up to 10 000 clients, beside a bare WebSocket server: six minutes"],

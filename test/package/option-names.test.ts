@@ -215,6 +215,7 @@ const CALLS: Calls = {
   "TlsOptions startGateway": (odd) => gateway({ tls: odd }),
   "GatewayDomain startGateway": (odd) => gateway({ domains: [plus(odd, { name: "a" })] }),
   "View startGateway": (odd) => gateway({ views: [plus(odd, view)] }),
+  "HttpTakeOptions client.take": (odd) => client.take("a", 1, odd),
   "HttpReadOptions read": (odd) => client.read("a", plus(odd, aborted)),
   "HttpWriteOptions write": (odd) => client.write("a", { operations: [] }, plus(odd, aborted)),
   "CrdtSuiteOptions crdtSuite": (odd) => testing.crdtSuite(plus(odd, { ...suite, type: gCounter, operations: [] })),

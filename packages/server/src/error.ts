@@ -16,8 +16,9 @@ export type ServerErrorCode =
   | "HOST_NOT_ALLOWED"
   /** Another server of the fleet is handling a request with this `Idempotency-Key`. */
   | "IDEMPOTENCY_KEY_IN_USE"
-  /** An `Idempotency-Key` that came with other operations before; nothing was changed. */
+  /** The node cannot tell what the first request with this `Idempotency-Key` has changed. */
   | "IDEMPOTENCY_KEY_LOST"
+  /** An `Idempotency-Key` that came with other operations before; nothing was changed. */
   | "IDEMPOTENCY_KEY_REUSED"
   /** A defect of the server; its log has the cause. */
   | "INTERNAL"

@@ -2,7 +2,7 @@ import { type Command, Help } from "commander";
 
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   "Run:": ["start", "relay", "config"],
-  "Read and write:": ["groups", "get", "watch", "add", "set", "remove", "do", "delete", "types"],
+  "Read and write:": ["groups", "get", "watch", "add", "take", "set", "remove", "do", "delete", "types"],
   "Operate:": [
     "status",
     "ready",

@@ -35,6 +35,11 @@ export async function connect(options: ClientOptions): Promise<Client> {
   return new Client({ ...(await findNode(options)), idempotencyKey: options.idempotencyKey });
 }
 
+/** The part of the time limit that the node may use. Only the node can say what a request that times out has changed. */
+export function nodeTimeoutMs({ timeout }: Pick<ClientOptions, "timeout">): number {
+  return Math.ceil(timeout * 0.8);
+}
+
 /** For arguments that are group ids: refuses at once what no node could know. */
 export function groupId(text: string): string {
   return checkedId(text, parseGroupId);

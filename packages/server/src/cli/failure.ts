@@ -19,6 +19,8 @@ export const EXIT = {
   unacknowledged: 7,
   /** The node, its storage or its peers cannot do it. Only the code tells whether a retry can help. */
   unavailable: 8,
+  /** The stock is too low for `take`. */
+  soldOut: 9,
   /** Interrupted: the shell's convention for SIGINT. */
   interrupted: 130,
 } as const;

@@ -10,7 +10,7 @@ export interface Call extends GroupRequest {
   readonly state: WriteState;
   /** How it follows the client's earlier writes to its group. */
   readonly order?: Order;
-  /** Whether it is repeated once after `TIMEOUT`, as a quorum read is. */
+  /** Whether it is repeated once after `TIMEOUT`, as a quorum read and a take are. */
   triesAnotherNode?: boolean;
   /** Set once a node did not know the group, which the client may have created at another. */
   wasUnknown?: boolean;

@@ -18,7 +18,7 @@ export interface CallerEnvironment {
 const PAUSE_MS_FIRST = 10;
 const PAUSE_MS_MAX = 500;
 /** Each result of a node has one of them. */
-const RESULT_FIELDS = ["results", "value", "groups", "digest"];
+const RESULT_FIELDS = ["results", "value", "groups", "digest", "taken"];
 
 /** For each node that has sent `Retry-After` to a call: when that ends, by `performance.now`. */
 type Pauses = Record<string, number>;

@@ -28,6 +28,8 @@ interface Cause {
 const NOT_SENT = new Set(["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "UND_ERR_CONNECT_TIMEOUT", "CONNECT_TIMEOUT"]);
 /** The codes with which Node.js refuses a certificate. */
 const UNTRUSTED = /(^|_)CERT(_|$)|^UNABLE_TO_VERIFY_LEAF_SIGNATURE$/;
+/** Refusals after which an earlier request with the same key may have been applied. */
+const UNDECIDED = new Set(["IDEMPOTENCY_KEY_IN_USE", "IDEMPOTENCY_KEY_LOST"]);
 const TRANSIENT = new Set([429, 503, 507]);
 /** A proxy's refusals of the request itself. After any other status, even 404 for a missing error page, the node may have it. */
 const NOT_FORWARDED = new Set([400, 413, 414, 429, 431]);
@@ -41,7 +43,7 @@ export function responseFailure(url: string, head: Head, problem: Partial<Proble
   return {
     code,
     detail,
-    applied: applied ?? (head.status === 500 || code === "IDEMPOTENCY_KEY_IN_USE" ? undefined : false),
+    applied: applied ?? (head.status === 500 || UNDECIDED.has(code) ? undefined : false),
     isTransient: TRANSIENT.has(head.status),
     pauseMs: retryAfterSeconds * 1000,
   };

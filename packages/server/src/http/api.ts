@@ -100,6 +100,18 @@ export interface OperationsBody {
   readonly value?: unknown;
 }
 
+/** The body of `POST /v1/groups/:id/take`. */
+export interface TakeRequest {
+  readonly amount?: number;
+  readonly timeoutMs?: number;
+}
+
+/** `POST /v1/groups/:id/take` */
+export interface TakeBody {
+  /** Whether the amount is sold. False if the value is too low. */
+  readonly taken: boolean;
+}
+
 /** `GET /v1/types` */
 export interface TypesBody {
   readonly types: readonly {

@@ -99,8 +99,8 @@ export class Receipts {
   }
 
   /** Stores the receipt of a write that changed nothing, and so has no commit. Not `async`, which would keep `answer` in memory. */
-  keepUnchanged(id: GroupId, name: string, answer: string): Promise<void> {
-    return this.#storage.commit({ receipts: [{ id, name, body: encode(new Writer(), { answer }) }] });
+  keepUnchanged(id: GroupId, name: string, answer: string, options?: { readonly sync: boolean }): Promise<void> {
+    return this.#storage.commit({ receipts: [{ id, name, body: encode(new Writer(), { answer }) }] }, options);
   }
 
   /** Writes a commit with the receipts of the writes in it. */

@@ -4,11 +4,12 @@ import { domainOf, parseGroupId } from "@coppice/storage/basics";
 import type { DomainsBody, GroupBody, OperationsBody } from "../../http/api.ts";
 import type { Operation, PathStep } from "../../http/groups/operations.ts";
 import { type Client, groupPath } from "../client.ts";
-import { type CliContext, type ClientOptions, aboutGroup, connect, groupId, withConnection } from "../context.ts";
+import { type CliContext, type ClientOptions, aboutGroup, connect, groupId, nodeTimeoutMs, withConnection } from "../context.ts";
 import { CliError, EXIT } from "../failure.ts";
 import { type Streams, display } from "../output.ts";
 import { parseExactJson } from "@coppice/crdt/exact-json";
 import { jsonLine } from "../../printable.ts";
+import { takeCommand } from "./take.ts";
 
 type Ack = "memory" | "log" | "sync" | { readonly replicas: number | "majority" | "all" };
 
@@ -18,9 +19,6 @@ interface ChangeOptions extends ClientOptions {
   readonly at?: readonly PathStep[];
   readonly recreate?: true;
 }
-
-/** The part of the time limit that the node may use. */
-const ANSWER_SHARE = 0.8;
 
 /** The operation that adds to a group of a type. */
 const ADDING: ReadonlyMap<string, string> = new Map([
@@ -40,6 +38,7 @@ const RECREATE = ["--recreate", "recreate a deleted group, on every peer"] as co
 
 export function changeCommands(program: Command, context: CliContext): void {
   addCommand(program, context);
+  takeCommand(program, context);
   setCommand(program, context);
   removeCommand(program, context);
   doCommand(program, context);
@@ -200,8 +199,7 @@ async function change(
   const body = {
     operations,
     value,
-    // Sooner than this side gives up: only the node can say that the write is applied nevertheless.
-    timeoutMs: Math.ceil(timeout * ANSWER_SHARE),
+    timeoutMs: nodeTimeoutMs({ timeout }),
     ...(type === undefined ? {} : { type }),
     ...(ack === undefined ? {} : { ack }),
     ...(recreate === undefined ? {} : { recreate }),

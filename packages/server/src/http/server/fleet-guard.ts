@@ -16,6 +16,7 @@ const REFUSED: ReadonlyMap<string, string> = new Map([
   ["/v1/verifications", 'there are no peers to compare with; run "coppice check --fleet"'],
   ["/v1/recoveries", 'no server loads all groups; run "coppice check --fleet"'],
   ["/v1/garbage", "collection needs a roster, and a fleet has none"],
+  ["/v1/groups/:id/take", "a sale needs a majority of members; use a cluster, or a transaction of the database"],
   ["/v1/sessions", "a session of views would exist at one server only"],
   ["/v1/reloads", "it would reach one server only; restart the servers in turn"],
 ]);
