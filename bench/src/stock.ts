@@ -15,7 +15,12 @@ const MAJORITY = { ack: { replicas: "majority", durable: true } } as const;
 
 function startMember(path: string, roster?: readonly string[]): ReturnType<typeof createNode> {
   const transport = libp2pTransport({ listen: ["/ip4/127.0.0.1/tcp/0"], allow: "any" });
-  return createNode({ types: [pnCounter], storage: levelStorage(path), transport, ...(roster && { rosters: { stock: roster } }) });
+  return createNode({
+    types: [pnCounter],
+    storage: levelStorage(path),
+    transport,
+    ...(roster && { rosters: { stock: roster } }),
+  });
 }
 
 async function idOf(path: string): Promise<string> {
@@ -42,7 +47,12 @@ await inDirectory(async (directory) => {
   await using a = await startMember(paths[0] as string, roster);
   await using b = await startMember(paths[1] as string, roster);
   await using c = await startMember(paths[2] as string, roster);
-  for (const [from, to] of [[a, b], [a, c], [b, c]] as const) await from.connect(to.addresses()[0] as string);
+  for (const [from, to] of [
+    [a, b],
+    [a, c],
+    [b, c],
+  ] as const)
+    await from.connect(to.addresses()[0] as string);
   const stock = await a.open(["stock", "tea"], pnCounter);
   await stock.mutate((counter) => counter.increment(1e12), MAJORITY);
   const write = (): PromiseLike<void> => stock.mutate((counter) => counter.decrement(1), MAJORITY);
@@ -52,9 +62,13 @@ await inDirectory(async (directory) => {
   console.log("| callers | majority writes per second | takes per second | ratio |\n|---|---|---|---|");
   for (const callers of [1, 64]) {
     const rounds: (readonly [writes: number, takes: number])[] = [];
-    for (let round = 0; round <= ROUNDS; round++) rounds.push([await rateOf(callers, write), await rateOf(callers, take)]);
+    for (let round = 0; round <= ROUNDS; round++)
+      rounds.push([await rateOf(callers, write), await rateOf(callers, take)]);
     // The first round warms up.
-    const [writes, takes] = ([0, 1] as const).map((kind) => median(rounds.slice(1).map((round) => round[kind]))) as [number, number];
+    const [writes, takes] = ([0, 1] as const).map((kind) => median(rounds.slice(1).map((round) => round[kind]))) as [
+      number,
+      number,
+    ];
     console.log(`| ${callers} | ${writes.toFixed(0)} | ${takes.toFixed(0)} | ${(takes / writes).toFixed(2)} |`);
   }
 });

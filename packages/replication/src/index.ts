@@ -109,6 +109,7 @@ export type { ListGroupsOptions, ListedGroup } from "./roles/member/stored-group
 export type { Feed, FeedChange, FeedStatus, FeedSweep, FeedUser, FeedVersion } from "./node/feed.ts";
 export type { DeliverOptions } from "./roles/member/deliver.ts";
 export type { RemoveSetAsideOptions } from "./node/remove-set-aside.ts";
+export type { ActorOwner } from "./roles/member/actor-owners.ts";
 export type { LeaveOptions, LeaveReport } from "./roles/member/leave.ts";
 export type { CaughtUpOptions, CaughtUpProgress } from "./roles/member/caught-up.ts";
 export type { Condition, ConditionKind } from "./roles/member/condition.ts";

@@ -211,6 +211,7 @@ export {
   type RemoveSetAsideOptions,
   type LeaveOptions,
   type LeaveReport,
+  type ActorOwner,
   type CaughtUpOptions,
   type Author,
   type ChangesOptions,

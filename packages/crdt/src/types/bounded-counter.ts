@@ -18,7 +18,10 @@ export interface BoundedCounterView {
   get(): number;
   /** Returns the amount that an actor may decrement. */
   rights(actor: Actor): number;
-  /** Returns all actors with rights. The rights of a stopped process stay unusable until they are reclaimed. */
+  /**
+   * Returns all actors with rights; `Node.ownerOf` names their members. The rights of a stopped process stay unusable until they are
+   * reclaimed.
+   */
   holders(): ReadonlyMap<Actor, number>;
 }
 
@@ -34,8 +37,8 @@ export interface BoundedCounterMutator extends BoundedCounterView {
   transfer(to: Actor, amount: number): void;
   /**
    * Takes over all known rights of a stopped actor, and returns their amount. Without a roster, a member that has
-   * caught up with all others may reclaim from its own earlier processes, and the only member from any former member. Other
-   * calls fail with `NO_MEMBERSHIP`.
+   * caught up with all others may reclaim from its own earlier processes and what it has inherited, and the only member from any
+   * former member. Other calls fail with `NO_MEMBERSHIP`, as do all calls for the rights of a linked member's running process.
    *
    * The bound holds only if that actor never writes again, all its writes are known here, and no other actor reclaims
    * the same rights concurrently. Do not reclaim from an earlier incarnation of this node without checking: it may

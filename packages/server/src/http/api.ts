@@ -98,6 +98,16 @@ export interface OperationsBody {
   readonly digest: string;
   /** When the request asked for it. */
   readonly value?: unknown;
+  /** After the operation `holders`: the members of its actors, and of the node's own actor. */
+  readonly actors?: Readonly<Record<string, ActorBody>>;
+}
+
+/** The member of an actor; see `Node.ownerOf`. */
+export interface ActorBody {
+  readonly member: string | null;
+  /** Empty if the member has none. */
+  readonly name: string;
+  readonly state: "running" | "replaced" | "inherited" | "unknown";
 }
 
 /** The body of `POST /v1/groups/:id/take`. */

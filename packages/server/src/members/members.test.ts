@@ -178,7 +178,10 @@ test("a single daemon reclaims its stock after a restart", { tags: "deep" }, asy
   await a.stop();
   await a.start({});
   expect(await a.run("do", "shop/stock", "decrement")).toContain('"holders" lists');
-  const [actor = ""] = /"[\da-f]{32}"/.exec(await a.run("do", "shop/stock", "holders")) ?? [];
+  const holders = await a.run("do", "shop/stock", "holders");
+  const [actor = ""] = /"[\da-f]{32}"/.exec(holders) ?? [];
+  expect(holders).toContain(`${actor.slice(1, -1)}  ${a.id} (replaced)`);
+  expect(holders).toContain(`${a.id} (running)`);
   await a.run("do", "shop/stock", "reclaim", actor);
   await a.run("do", "shop/stock", "decrement");
   expect(await a.run("get", "shop/stock")).toBe("9\nexit 0");

@@ -44,3 +44,8 @@ export function markProcess(actor: Actor, incarnation: string): Actor {
 export function processOf(actor: Actor): string {
   return actor.slice(OWN_AT, RANDOM_AT);
 }
+
+/** The actor to which leaving members transfer their rights for a node. No process writes under it. */
+export function inheritanceActor(node: string): Actor {
+  return node.padEnd(32, "0") as Actor;
+}

@@ -158,6 +158,7 @@ test("a member reclaims its former rights only once it has caught up, and no oth
   const { actor } = before;
   await before.mutate((stock) => stock.increment(10), { ack: { replicas: 1 } });
   await grove.stop("a");
+  await expect.poll(() => b.peers()).toEqual([]);
   const a = await grove.start("a", [], ofA);
   const reclaim = async (node: Node) =>
     (await node.open(ID, boundedCounter)).mutate((stock) => stock.reclaim(actor)).result;

@@ -1,4 +1,5 @@
 // What the node of `createNode` has for members, servers and operators.
+import { type Actor, parseActor } from "@coppice/crdt";
 import { type GroupId, decodeGroupKey, encodeGroupId } from "@coppice/storage";
 import { abortable, checkAborted } from "@coppice/storage/basics";
 import type { RecheckOptions } from "../../clients/access/access-options.ts";
@@ -24,6 +25,7 @@ import { randomSample } from "../../basics/random-sample.ts";
 import { listSetAside } from "../../node/replica/set-aside.ts";
 import type { PeerId } from "../../transport.ts";
 import { type WaitOptions, checkWait } from "../../basics/waiting.ts";
+import { type ActorOwner, ownerOf } from "./actor-owners.ts";
 import { type CaughtUpOptions, caughtUp } from "./caught-up.ts";
 import { type ClientStatus, clientStatus } from "./client-status.ts";
 import type { Condition } from "./condition.ts";
@@ -207,10 +209,12 @@ export class Node extends BaseNode {
   /**
    * Leaves the cluster. It waits until the connected members have confirmed everything that this node holds, retires
    * the node on all members, and closes it. Members that are down learn it from the others. Towards the end, writes throw
-   * `CLOSED`. The node becomes a member again if it is started and connects.
+   * `CLOSED`. The node becomes a member again if it is started and connects. Its rights of bounded and capped counters go to one
+   * of the members that stay, which can reclaim them.
    *
    * If the drain fails, the node stays open and a member. The call then rejects with `TIMEOUT`, `STORAGE_FAILED`, the signal's
-   * reason, or `NO_MEMBERSHIP` if no other member replicates one of its domains. It also rejects with `INVALID_OPTIONS` on a node
+   * reason, or `NO_MEMBERSHIP` if no other member replicates one of its domains, or if earlier processes hold rights while a member is
+   * absent. It also rejects with `INVALID_OPTIONS` on a node
    * that is not a member, with `NOT_READY` after an unfinished restore, and with `CLOSED`.
    */
   async leave(options: LeaveOptions = {}): Promise<LeaveReport> {
@@ -372,6 +376,12 @@ export class Node extends BaseNode {
   async holders(id: GroupId, options: WaitOptions = {}): Promise<readonly PeerId[]> {
     this.#driver.checkOpen();
     return await this.#inquiries.holders(id, checkWait("holders", options, 5000));
+  }
+
+  /** Returns the member of an actor, such as one that `holders()` of a bounded counter lists, and whether its process runs. */
+  ownerOf(actor: Actor): ActorOwner {
+    this.#driver.checkOpen();
+    return ownerOf(this.#services, parseActor(actor));
   }
 
   /** Up to `count` different linked peers, chosen at random; with an id, among the members of that group. */

@@ -4,11 +4,19 @@ import { domainOf, parseGroupId } from "@coppice/storage/basics";
 import type { DomainsBody, GroupBody, OperationsBody } from "../../http/api.ts";
 import type { Operation, PathStep } from "../../http/groups/operations.ts";
 import { type Client, groupPath } from "../client.ts";
-import { type CliContext, type ClientOptions, aboutGroup, connect, groupId, nodeTimeoutMs, withConnection } from "../context.ts";
+import {
+  type CliContext,
+  type ClientOptions,
+  aboutGroup,
+  connect,
+  groupId,
+  nodeTimeoutMs,
+  withConnection,
+} from "../context.ts";
 import { CliError, EXIT } from "../failure.ts";
 import { type Streams, display } from "../output.ts";
 import { parseExactJson } from "@coppice/crdt/exact-json";
-import { jsonLine } from "../../printable.ts";
+import { jsonLine, printable } from "../../printable.ts";
 import { takeCommand } from "./take.ts";
 
 type Ack = "memory" | "log" | "sync" | { readonly replicas: number | "majority" | "all" };
@@ -143,8 +151,11 @@ function doCommand(program: Command, { streams }: CliContext): void {
         { ...path, op, args: texts.map((text) => jsonOrText(text, streams)) },
       ]);
       const [result] = body.results;
-      if (options.json === true) streams.out(jsonLine({ id, result, digest: body.digest }));
+      if (options.json === true) streams.out(jsonLine({ id, result, digest: body.digest, actors: body.actors }));
       else if (result !== null) streams.out(`${display(result)}\n`);
+      // Scripts read the standard output as JSON.
+      for (const [actor, { member, name, state }] of Object.entries(options.json === true ? {} : (body.actors ?? {})))
+        streams.err(`${actor}  ${printable(name || (member ?? "no known member"))} (${state})\n`);
     },
   );
 }

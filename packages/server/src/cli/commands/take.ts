@@ -29,8 +29,11 @@ export function takeCommand(program: Command, { streams }: CliContext): void {
   withConnection(command).action(async (id: string, amount: number, options: ClientOptions) => {
     const client = await connect(options);
     const request: TakeRequest = { amount, timeoutMs: nodeTimeoutMs(options) };
-    const { taken } = await aboutGroup(client, id, () => client.request<TakeBody>("POST", groupPath(id, "/take"), request));
-    if (!taken) throw new CliError(EXIT.soldOut, "SOLD_OUT", `nothing was taken: the value of ${id} is below ${amount}`);
+    const { taken } = await aboutGroup(client, id, () =>
+      client.request<TakeBody>("POST", groupPath(id, "/take"), request),
+    );
+    if (!taken)
+      throw new CliError(EXIT.soldOut, "SOLD_OUT", `nothing was taken: the value of ${id} is below ${amount}`);
     if (options.json === true) streams.out(jsonLine({ id, taken }));
   });
 }

@@ -58,9 +58,14 @@ test("after a power cut, a key keeps its verdict, and an undecided one stays unk
   const restarted = await start("a", after);
   expect((await take(restarted, {}, "decided")).body).toEqual({ taken: true });
   for (let count = 0; count < 2; count++)
-    expect(await take(restarted, {}, "undecided")).toMatchObject({ status: 409, body: { code: "IDEMPOTENCY_KEY_LOST" } });
+    expect(await take(restarted, {}, "undecided")).toMatchObject({
+      status: 409,
+      body: { code: "IDEMPOTENCY_KEY_LOST" },
+    });
   const client = createHttpClient({ urls: [restarted.gateway.url], token: TOKEN });
-  await expect(client.take("stock/tea", 1, { idempotencyKey: "undecided" })).rejects.toMatchObject({ applied: undefined });
+  await expect(client.take("stock/tea", 1, { idempotencyKey: "undecided" })).rejects.toMatchObject({
+    applied: undefined,
+  });
 });
 
 test("the client repeats a take whose response is lost at the same node", async () => {
