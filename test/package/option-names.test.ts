@@ -6,6 +6,7 @@ import * as coppice from "coppice";
 import { openAttachments } from "coppice/attachments";
 import { AutomergeHandle } from "coppice/automerge";
 import * as collections from "coppice/collections";
+import { startDaemon } from "coppice/daemon";
 import * as http from "coppice/http";
 import { createHttpClient } from "coppice/http-client";
 import { levelStorage } from "coppice/level";
@@ -175,6 +176,7 @@ const CALLS: Calls = {
     (spaceOptions = odd),
     spaces.create("a").finally(() => (spaceOptions = {}))
   ),
+  "DaemonSettings startDaemon": (odd) => startDaemon(plus(odd, { data: "unused" })),
   "RelayOptions startRelay": (odd) => startRelay(odd),
   "WebSocketTransportOptions webSocketTransport": (odd) => webSocketTransport([], odd),
   "WebSocketClientsOptions webSocketClients": (odd) => http.webSocketClients(odd),

@@ -316,6 +316,8 @@ export interface SettingSources {
   readonly environment: { readonly [name: string]: string | undefined };
   /** The object of a configuration file. */
   readonly file?: { readonly [name: string]: unknown };
+  /** What errors call that object. Default: the file. */
+  readonly fileName?: string;
 }
 
 /** Resolves every setting. Throws `INVALID_OPTIONS`, naming the setting and where its value stands. */
@@ -350,7 +352,7 @@ function resolveOne(setting: Setting, sources: SettingSources): Resolved {
     return found(isList ? splitList(text) : text, variable, "environment");
   }
   const given = sources.file?.[name];
-  if (given !== undefined) return found(given, `"${name}" in the file`, "file");
+  if (given !== undefined) return found(given, `"${name}" in ${sources.fileName ?? "the file"}`, "file");
   return { name, variable, value: fallback, source: "default" };
 }
 
@@ -405,11 +407,16 @@ export async function readSettingsFile(path: string): Promise<{ readonly [name: 
   if (typeof json !== "object" || json === null || Array.isArray(json)) {
     throw new ServerError("INVALID_OPTIONS", `the configuration file ${path} must hold an object`);
   }
-  const names = [...SETTINGS.map(({ name }): string => name), "domains"];
-  for (const name of Object.keys(json)) {
+  checkSettingNames(json, path);
+  return json as { readonly [name: string]: unknown };
+}
+
+/** Throws `INVALID_OPTIONS` for a name that is neither a setting nor among `further`. */
+export function checkSettingNames(given: object, where: string, further: readonly string[] = []): void {
+  const names = [...SETTINGS.map(({ name }): string => name), "domains", ...further];
+  for (const name of Object.keys(given)) {
     if (names.includes(name)) continue;
     const suggestion = didYouMean(name, names);
-    throw new ServerError("INVALID_OPTIONS", `${path} has an unknown setting ${JSON.stringify(name)}.${suggestion}`);
+    throw new ServerError("INVALID_OPTIONS", `${where} has an unknown setting ${JSON.stringify(name)}.${suggestion}`);
   }
-  return json as { readonly [name: string]: unknown };
 }

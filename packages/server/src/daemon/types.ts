@@ -25,6 +25,7 @@ interface OperatorModules {
   readonly views: readonly string[];
   readonly feeds?: string | undefined;
   readonly access: AccessOptions | undefined;
+  readonly program?: { readonly types: { readonly all: readonly AnyCrdtType[] } } | undefined;
 }
 
 const LIBRARIES: readonly Library[] = [
@@ -42,10 +43,16 @@ const LIBRARIES: readonly Library[] = [
   },
 ];
 
-/** Every type there is; those of documents where the libraries they stand on are installed. */
-export async function availableTypes(): Promise<readonly AnyCrdtType[]> {
-  const available = await Promise.all(LIBRARIES.map(importTypes));
-  return [...builtinTypes, ...available.flat()];
+/**
+ * Every type there is; those of documents where the libraries they stand on are installed.
+ *
+ * @param own a program's types, of which those with other names are added, without their keys
+ */
+export async function availableTypes(own: readonly AnyCrdtType[] = []): Promise<readonly AnyCrdtType[]> {
+  const types = [...builtinTypes, ...(await Promise.all(LIBRARIES.map(importTypes))).flat()];
+  for (const type of own)
+    if (!types.some(({ name }) => name === type.name)) types.push(type.encryption?.keyless ?? type);
+  return types;
 }
 
 /**
@@ -53,9 +60,10 @@ export async function availableTypes(): Promise<readonly AnyCrdtType[]> {
  * `require`. Node.js shares one instance of an ES module between `require` and `import`, but `require` fails during an `import`.
  */
 export async function daemonTypes(
-  { views, feeds, access }: OperatorModules,
+  { views, feeds, access, program }: OperatorModules,
   log: Log,
 ): Promise<readonly AnyCrdtType[]> {
+  if (program !== undefined) return await availableTypes(program.types.all);
   // These may import a library at any time.
   const hasModules = views.length > 0 || feeds !== undefined || access?.checksModule !== undefined;
   const canRequire = (process.features as { readonly require_module?: boolean }).require_module === true;

@@ -68,7 +68,7 @@ export async function mountDashboard(server: Server, options: DashboardOptions):
       watchRoutes(app, context, new WatchHub(context));
       dashboardRoutes(app, context, options.notices);
       browserSessionRoutes(app, sessions, () => path);
-      await assetRoutes(app);
+      assetRoutes(app);
     },
     take(url, route, response) {
       // The page refers to its files relatively.

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { daemonOptions } from "../cli/commands/start.ts";
+import { daemonOptions } from "../start/daemon-options.ts";
 import { run } from "../cli/program.ts";
 import { runDaemon } from "../daemon/daemon.ts";
 import { resolveSettings, settingsOf } from "../daemon/settings.ts";

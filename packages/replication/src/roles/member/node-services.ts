@@ -51,6 +51,8 @@ export class NodeServices<OwnRole extends Role = Role> {
   absent: AbsentGroups | undefined;
   /** Whether its host knows that no other member can exist; see `NodeInternals.presumeSole`. */
   isPresumedSole = false;
+  /** See `NodeInternals.beforeClose`. */
+  declare beforeClose: (() => Promise<void>) | undefined;
   /** The attempt to leave that is under way, or has retired the node. */
   leaving: Promise<unknown> | undefined;
   /** Of a member or a server of a fleet, except in a browser. */

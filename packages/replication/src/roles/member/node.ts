@@ -178,8 +178,10 @@ export class Node extends BaseNode {
    * An `ephemeral` member first delivers its writes and leaves. If that fails, it closes and rejects as {@link leave} does.
    */
   override close(): Promise<void> {
-    if (this.#driver.options.ephemeral !== true) return this.#close();
-    return (this.#closing ??= this.#leaveAndClose());
+    const { beforeClose } = this.#services;
+    const close = (): Promise<void> =>
+      this.#driver.options.ephemeral === true ? this.#leaveAndClose() : this.#close();
+    return (this.#closing ??= beforeClose === undefined ? close() : beforeClose().then(close));
   }
 
   async #leaveAndClose(): Promise<void> {

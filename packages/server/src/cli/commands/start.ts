@@ -1,18 +1,11 @@
-import { parseInvite, NAME_LENGTH_MAX } from "@coppice/replication/admission";
 import { type Command, Option } from "commander";
-import type { DaemonOptions } from "../../daemon/daemon.ts";
-import { backupOptions } from "../../daemon/backups/settings.ts";
-import { accessOptions } from "../../daemon/access-settings.ts";
-import { httpOptions } from "../../daemon/http-settings.ts";
 import { type Log, fromLevel, jsonLog, limitRepeats, textLog } from "../../daemon/log.ts";
 import { captureProcessOutput } from "../../daemon/process-log.ts";
-import { afterMoves, readMoves } from "../../migration/moves.ts";
-import { DOMAINS_OPTION, SETTINGS, type Settings } from "../../daemon/settings.ts";
+import { DOMAINS_OPTION, SETTINGS } from "../../daemon/settings.ts";
 import { readSettingsFile, resolveSettings, settingsOf } from "../../daemon/settings.ts";
-import { layoutOf } from "../../daemon/layout.ts";
 import type { Resolved } from "../../daemon/settings.ts";
-import { ServerError } from "../../error.ts";
 import { invalidOptions } from "../../error.ts";
+import { daemonOptions } from "../../start/daemon-options.ts";
 import type { CliContext } from "../context.ts";
 import { LoggedError, toCliError } from "../failure.ts";
 import { stopSignals } from "../stop-signals.ts";
@@ -85,7 +78,7 @@ export async function prepare(resolved: readonly Resolved[]): Promise<(log: Log,
     return async (log, stop) => await (await import("../../daemon/fleet-daemon.ts")).runFleetServer(options, log, stop);
   }
   if (settings.fleetWait) throw invalidOptions("--fleet-wait needs --fleet");
-  const options = await daemonOptions(settings);
+  const options = await daemonOptions(settings, adminToken());
   return async (log, stop) => {
     await (await import("../../migration/place-restored.ts")).placeRestored(options, log, stop);
     await (await import("../../daemon/daemon.ts")).runDaemon(options, log, stop);
@@ -119,68 +112,4 @@ async function start(resolved: readonly Resolved[], { streams }: CliContext): Pr
 
 function isAbort(error: unknown): boolean {
   return error instanceof Error && (error.name === "AbortError" || ("code" in error && error.code === "ABORTED"));
-}
-
-/** What the daemon is to do. Throws `INVALID_OPTIONS` for settings that contradict each other. */
-export async function daemonOptions(settings: Settings): Promise<DaemonOptions> {
-  const { data, allow, allowAny, snapshotInterval } = settings;
-  if (data === undefined) {
-    throw new ServerError("INVALID_OPTIONS", "a node needs a data directory: --data DIR, or COPPICE_DATA");
-  }
-  if (allowAny && allow !== undefined) {
-    throw new ServerError("INVALID_OPTIONS", "--allow cannot be used with --allow-any: list the peers, or admit all");
-  }
-  if ((settings.name ?? "").length > NAME_LENGTH_MAX) {
-    throw new ServerError("INVALID_OPTIONS", `--name has at most ${NAME_LENGTH_MAX} characters`);
-  }
-  return {
-    data,
-    name: settings.name,
-    listen: settings.listen,
-    announce: settings.announce,
-    relays: settings.relay,
-    peers: settings.peer,
-    allow: allowAny ? "any" : allow,
-    introductions: settings.introductions === undefined ? allow === undefined : settings.introductions === "on",
-    // Otherwise anybody who reaches the node could give themselves an admin token.
-    clusterTokens:
-      settings.clusterTokens === undefined
-        ? !allowAny || settings.networkKeyFile !== undefined
-        : settings.clusterTokens === "on",
-    mdns: settings.mdns,
-    networkKeyFile: settings.networkKeyFile,
-    invite: settings.join === undefined ? undefined : parseInvite(settings.join),
-    layout: afterMoves(data, layoutOf(data, settings), await readMoves(data)),
-    fresh: settings.fresh,
-    domains: settings.domains,
-    interest: interestOf(settings),
-    collectClientRows: settings.collectClientRows,
-    soleMember: settings.soleMember,
-    ephemeral: settings.ephemeral,
-    durability: settings.durability,
-    snapshotIntervalMs: snapshotInterval === false ? false : snapshotInterval * 1000,
-    syncIntervalMs: settings.syncInterval * 1000,
-    idleGraceMs: settings.idleGrace * 1000,
-    idleBytesMax: settings.idleBytesMax,
-    groupsMax: settings.groupsMax,
-    newActorsMax: settings.newActorsMax,
-    adminToken: adminToken(),
-    views: settings.views,
-    feeds: settings.feeds,
-    backups: await backupOptions(settings),
-    access: await accessOptions(settings),
-    http: await httpOptions(settings),
-  };
-}
-
-/** The domains to replicate: once anything says which, no others. */
-function interestOf({ interest, domains }: Settings): readonly string[] | undefined {
-  const isNamed = [...domains.values()].some((domain) => domain.interest !== undefined);
-  if (!isNamed) return interest;
-  const names = new Set(interest);
-  for (const [name, domain] of domains) {
-    if (domain.interest === false) names.delete(name);
-    else if (domain.interest === true || interest === undefined) names.add(name);
-  }
-  return [...names];
 }

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { FastifyInstance } from "fastify";
+import { ServerError } from "../../error.ts";
 
 /** Beside `src` and `dist`, so found from either. */
 const FOLDER = new URL("../../../dashboard/", import.meta.url);
@@ -49,18 +50,22 @@ const HEADERS = {
 };
 
 /** The files of the dashboard. They are the same for everybody, so they need no token. */
-export async function assetRoutes(app: FastifyInstance): Promise<void> {
-  for (const [path, file, type] of FILES) {
-    const content = await readFile(new URL(file, FOLDER));
-    app.get(path, { config: { needs: "nothing", isAsset: true } }, (_request, reply) =>
-      reply.headers(HEADERS).type(TYPES[type]).send(content),
-    );
+export function assetRoutes(app: FastifyInstance): void {
+  const files = FILES.map(([path, file, type]) => [path, new URL(file, FOLDER), type] as const);
+  // Read on request, so that a server also starts from its sources before they are built, and from a program's bundle.
+  for (const [path, file, type] of [...files, ["/dashboard/apply-changes.js", APPLY_CHANGES, "js"] as const]) {
+    let content: Buffer | undefined;
+    app.get(path, { config: { needs: "nothing", isAsset: true } }, async (_request, reply) => {
+      content ??= await readFile(file).catch(missing);
+      return await reply.headers(HEADERS).type(TYPES[type]).send(content);
+    });
   }
-  // Read on request, so that a server can run from its sources before they are built.
-  app.get("/dashboard/apply-changes.js", { config: { needs: "nothing", isAsset: true } }, async (_request, reply) =>
-    reply
-      .headers(HEADERS)
-      .type(TYPES.js)
-      .send(await readFile(APPLY_CHANGES)),
+}
+
+function missing(cause: NodeJS.ErrnoException): never {
+  if (cause.code !== "ENOENT") throw cause;
+  throw new ServerError(
+    "NOT_FOUND",
+    "the dashboard's files are missing; exclude the package coppice from the program's bundle",
   );
 }

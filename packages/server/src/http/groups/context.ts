@@ -5,6 +5,7 @@ import { NodeInternals, type UserWrites } from "@coppice/replication/internal";
 import type { Grant } from "../../auth/grant.ts";
 import type { Members } from "../../members/members.ts";
 import { SharedTimeouts } from "../../shared-timeout.ts";
+import type { DeclaredTypes } from "./declared-types.ts";
 import type { DomainRegistry } from "./domains.ts";
 import { type ConditionHeaders, isConditional } from "./etag.ts";
 import type { RequestMemory } from "../server/request-memory.ts";
@@ -32,6 +33,8 @@ export interface RouteContext {
   /** See `GatewayOptions`. */
   readonly adminGroups: readonly GroupId[];
   readonly types: TypeRegistry;
+  /** Undefined unless a program runs the daemon. */
+  readonly declaredTypes?: DeclaredTypes | undefined;
   readonly domains: DomainRegistry;
   /** Fires when the server closes: streams and long work must end. */
   readonly closing: AbortSignal;
@@ -112,7 +115,7 @@ export function unknownGroup(id: GroupId): ReplicationError {
  * stores and relays, `GROUP_DELETED`, `GROUP_DEGRADED`, and `TIMEOUT`.
  */
 export async function openReplica(context: RouteContext, group: GroupStatus): Promise<AnyReplica> {
-  const type = context.types.find(group.type);
+  const type = context.declaredTypes?.ofGroup(group.id, group.type) ?? context.types.find(group.type);
   if (type === undefined) {
     throw new ReplicationError("UNKNOWN_TYPE", `this node has no type ${group.type}, it only stores and relays it`);
   }
