@@ -10,12 +10,14 @@ import http.client
 import json
 import math
 import os
+import shlex
 import ssl
 import time
 import urllib.parse
+import uuid
 from datetime import datetime, timezone
 from pathlib import Path
-from typing import Any, Iterator, Optional
+from typing import Any, Iterator, Optional, Sequence
 
 
 class CoppiceError(Exception):
@@ -27,23 +29,32 @@ class CoppiceError(Exception):
         self.status: int = problem["status"]
         # Whether the change took effect nevertheless: only its acknowledgement failed.
         self.applied: bool = problem.get("applied", False)
+        self.retry_after: float = problem.get("retryAfterSeconds", 0)
+
+
+class OutcomeUnknown(ConnectionError):
+    """The node that got a change has not responded since. It may have applied it."""
 
 
 class Client:
-    """Talks to one node. Each call opens a connection of its own, so a client may be used by several threads."""
+    """Talks to one node, or to the first sound one of several. Several threads may use it: each call has its own connection.
+
+    A change has an idempotency key, and is repeated only at the node that may have applied it. So it never counts twice."""
 
     def __init__(
-        self, url: str, token: str, timeout: float = 30.0, tls: Optional[ssl.SSLContext] = None
+        self, url: str | Sequence[str], token: str, timeout: float = 30.0, tls: Optional[ssl.SSLContext] = None
     ) -> None:
         """`tls` is for a certificate that the system does not trust: `ssl.create_default_context(cafile="ca.pem")`."""
-        parts = urllib.parse.urlsplit(url)
-        if parts.scheme not in ("http", "https") or parts.hostname is None:
-            raise ValueError(f"not the URL of a node: {url}")
-        self._host = parts.hostname
-        self._port = parts.port or (443 if parts.scheme == "https" else 80)
-        self._tls = (tls or ssl.create_default_context()) if parts.scheme == "https" else None
+        self._nodes = [urllib.parse.urlsplit(each) for each in ([url] if isinstance(url, str) else url)]
+        if not self._nodes or any(node.scheme not in ("http", "https") or not node.hostname for node in self._nodes):
+            raise ValueError(f"not the URL of a node, or a list of them: {url}")
+        self._tls = tls
         self._token = token
         self._timeout = timeout
+        # The node in use, and when to look for a better one.
+        self._choice = (self._nodes[0], 0.0)
+        # Makes the next node wait for this client's earlier changes.
+        self._session_token = ""
 
     @classmethod
     def of_directory(
@@ -53,7 +64,7 @@ class Client:
         try:
             endpoint = json.loads((Path(data) / "endpoint.json").read_text())
         except FileNotFoundError as error:
-            raise ConnectionError(f"no node runs on {data}; start it: coppice start --data {data}") from error
+            raise ConnectionError(f"no node runs on {data}; start it: coppice start --data {shlex.quote(str(data))}") from error
         return cls(endpoint["url"], (Path(data) / token_file).read_text().strip(), tls=tls)
 
     def value(self, group: str, *keys: str) -> Any:
@@ -65,12 +76,17 @@ class Client:
         """Performs operations as one atomic event. Options: `type` (creates the group), `ack`, `timeoutMs`."""
         encoded = [{**one, "args": [_to_json(value) for value in one.get("args", [])]} for one in operations]
         body = {"operations": encoded, **options}
-        results: list[Any] = self._request("POST", f"{_path(group)}/operations", body)["results"]
+        results: list[Any] = self._change(f"{_path(group)}/operations", body)["results"]
         return [_from_json(result) for result in results]
 
     def increment(self, group: str, amount: int = 1) -> None:
         """Adds to a counter, which is created when there is none."""
         self.perform(group, {"op": "increment", "args": [amount]}, type="gcounter")
+
+    def take(self, group: str, amount: int = 1) -> bool:
+        """Sells from a pncounter through a majority of the members. False if its value is too low."""
+        taken: bool = self._change(f"{_path(group)}/take", {"amount": amount})["taken"]
+        return taken
 
     def groups(self, prefix: str = "") -> Iterator[dict[str, Any]]:
         """Every group, page by page."""
@@ -136,7 +152,7 @@ class Client:
 
     def _events(self, path: str, after: str) -> Iterator[tuple[str, str, Any]]:
         """The name, id and data of each server-sent event."""
-        connection = self._connect()
+        connection = self._connect(self._choose())
         try:
             # The server says something at least every 15 seconds; a longer silence is a lost connection.
             connection.request("GET", path, headers={**self._headers(), "Last-Event-ID": after})
@@ -161,24 +177,93 @@ class Client:
             connection.close()
 
     def _request(self, method: str, path: str, body: Any = None) -> Any:
-        connection = self._connect()
-        try:
-            headers = self._headers()
-            if body is not None:
-                headers["Content-Type"] = "application/json"
+        """Tries each node once. After it was sent, only a GET is repeated."""
+        for attempts_left in reversed(range(len(self._nodes))):
+            connection = None
+            try:
+                connection = self._connect(self._choose())
+                return self._send(connection, method, path, body, {})
+            except (OSError, http.client.HTTPException):
+                self._choice = (self._choice[0], 0.0)
+                if attempts_left == 0 or (connection is not None and method != "GET"):
+                    raise
+
+    def _change(self, path: str, body: Any) -> Any:
+        """Repeats a change until the timeout. Raises `OutcomeUnknown` if its node has failed meanwhile."""
+        headers = {"Idempotency-Key": str(uuid.uuid4())}
+        ends_at = time.monotonic() + self._timeout
+        # The node that may have applied it, and since when.
+        holder: Optional[tuple[urllib.parse.SplitResult, float]] = None
+        while True:
+            node, sent_at = holder or (self._choose(), time.monotonic())
+            query = f"?ageMs={int((time.monotonic() - sent_at) * 1000)}" if holder else ""
+            connection = None
+            try:
+                connection = self._connect(node)
+                return self._send(connection, "POST", path + query, body, headers)
+            except CoppiceError as error:
+                if holder and not error.applied and error.status not in (429, 503, 507):
+                    raise OutcomeUnknown(str(error)) from error
+                if error.status not in (429, 503, 507):
+                    raise
+                failure: Exception = error
+                holder = (node, sent_at) if error.applied else holder
+            except (OSError, http.client.HTTPException) as error:
+                failure = error
+                holder = holder if connection is None else (node, sent_at)
+            if time.monotonic() > ends_at:
+                raise OutcomeUnknown(f"{node.geturl()}: {failure}") if holder else failure
+            self._choice = (self._choice[0], 0.0)
+            time.sleep(getattr(failure, "retry_after", 0) or 0.2)
+
+    def _send(self, connection: http.client.HTTPConnection, method: str, path: str, body: Any, more: dict[str, str]) -> Any:
+        """Raises `HTTPException` for a response that is not a node's, such as a proxy's error page."""
+        headers = {**self._headers(), **more, **({} if body is None else {"Content-Type": "application/json"})}
+        if self._session_token and len(self._nodes) > 1:
+            headers["Session-Token"] = self._session_token
+        with contextlib.closing(connection):
             connection.request(method, path, None if body is None else json.dumps(body), headers)
             response = connection.getresponse()
             text = response.read()
-            if response.status >= 400:
-                raise CoppiceError(json.loads(text))
-            return json.loads(text) if text else None
-        finally:
-            connection.close()
+        if response.getheader("Node-Avoid") or response.status == 504:
+            self._choice = (self._choice[0], 0.0)
+        if response.status != 204 and "json" not in response.getheader("Content-Type", ""):
+            raise http.client.HTTPException(f"a response with the status {response.status} is not that of a node")
+        if response.status == 504:
+            # The earlier changes may be lost with their node, so only one call waits for them.
+            self._session_token = ""
+        if response.status >= 400:
+            raise CoppiceError(json.loads(text))
+        if method == "POST":
+            self._session_token = response.getheader("Session-Token", self._session_token)
+        return json.loads(text) if text else None
 
-    def _connect(self) -> http.client.HTTPConnection:
-        if self._tls is not None:
-            return http.client.HTTPSConnection(self._host, self._port, timeout=self._timeout, context=self._tls)
-        return http.client.HTTPConnection(self._host, self._port, timeout=self._timeout)
+    def _choose(self) -> urllib.parse.SplitResult:
+        """The first node that is ready and has no `Node-Avoid`, or else the one in use."""
+        node, until = self._choice
+        if len(self._nodes) > 1 and time.monotonic() >= until:
+            node = next(filter(self._is_sound, self._nodes), node)
+            self._choice = (node, time.monotonic() + 5)
+        return node
+
+    def _is_sound(self, node: urllib.parse.SplitResult) -> bool:
+        try:
+            with contextlib.closing(self._connect(node, 1.0)) as connection:
+                connection.request("GET", "/v1/ready")
+                response = connection.getresponse()
+                return response.status == 200 and response.getheader("Node-Avoid") is None
+        except (OSError, http.client.HTTPException):
+            return False
+
+    def _connect(self, node: urllib.parse.SplitResult, timeout: Optional[float] = None) -> http.client.HTTPConnection:
+        """Connects at once, so that a failure here proves that nothing was sent."""
+        connection = (
+            http.client.HTTPSConnection(node.hostname or "", node.port, timeout=timeout or self._timeout, context=self._tls)
+            if node.scheme == "https"
+            else http.client.HTTPConnection(node.hostname or "", node.port, timeout=timeout or self._timeout)
+        )
+        connection.connect()
+        return connection
 
     def _headers(self) -> dict[str, str]:
         return {"Authorization": f"Bearer {self._token}"}

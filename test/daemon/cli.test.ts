@@ -198,7 +198,7 @@ describe("bad requests", () => {
     });
     expect(await coppice(["groups", "--data", other])).toMatchObject({
       status: 3,
-      err: expect.stringContaining("no node runs on") as string,
+      err: expect.stringContaining("no daemon serves HTTP for") as string,
     });
   });
 });

@@ -39,3 +39,32 @@ test.runIf(hasPython())("the Python example counts, follows and changes", { tags
     stderr: expect.stringMatching(/^error: no node runs on .*; start it: coppice start --data .*\n$/) as string,
   });
 });
+
+/** Its first URL is dead, and the response to its first change is lost. */
+const RETRYING = `
+import http.client, sys
+from coppice import Client
+respond, lost = http.client.HTTPConnection.getresponse, []
+def lose_once(self):
+    response = respond(self)
+    if self._method == "POST" and not lost:
+        lost.append(response.status)
+        raise ConnectionResetError()
+    return response
+http.client.HTTPConnection.getresponse = lose_once
+client = Client(sys.argv[1:3], open(sys.argv[3]).read().strip())
+client.increment("views", 5)
+print(lost, client.value("views"))
+`;
+
+test.runIf(hasPython())(
+  "the Python client skips a dead node, and repeats a change once",
+  { tags: "deep" },
+  async () => {
+    const [dead, live] = await Promise.all([1, 2].map(async () => await Daemon.start(await temporaryDirectory())));
+    await dead?.stop();
+    const args = [dead?.ready.url, live?.ready.url, live?.ready.tokenFile].map(String);
+    const { stdout } = await run("python3", ["-B", "-c", RETRYING, ...args], { cwd: example, timeout: 60_000 });
+    expect(stdout.trim()).toBe("[200] 5");
+  },
+);

@@ -395,3 +395,18 @@ it("a column of text is no counter whose name has another letter case", async ()
   expect(await load("id,v,Votes\nb,1,3\nc,1,many\n")).toMatchObject({ rows: 1, bad: 1 });
   expect(table.get("b")?.votes).toBe(3);
 });
+
+describe("a line of sums", () => {
+  it.each(["id,v\na,1.5\nb,2.5\nTotal,4\n", "id;v\na;1,5\nb;2,5\nGrand total:;4,00\n"])(
+    "is a bad line: %j",
+    async (text) => {
+      await expect(read("items.csv", text)).rejects.toThrow("has the sums of the lines above it");
+      expect(await read("items.csv", text, { onBad: () => {} })).toEqual(ROWS);
+    },
+  );
+
+  it("is a row if its numbers are not the sums, or with trustSchema", async () => {
+    expect(await read("items.csv", "id,v\na,1.5\nb,2.5\nTotal,5\n")).toHaveLength(3);
+    expect(await read("items.csv", "id,v\na,1.5\nb,2.5\nTotal,4\n", { trustSchema: true })).toHaveLength(3);
+  });
+});

@@ -181,6 +181,9 @@ function writeStep(delta: Writer, kind: number, key: string): void {
 export function writeKey(writer: Writer, key: string): void {
   // A UTF-16 unit takes at most three bytes: most keys need no count of their bytes.
   if (key.length * 3 > KEY_BYTES_MAX && utf8Of(key).length > KEY_BYTES_MAX)
-    throw new CrdtError("LIMIT_EXCEEDED", `a key has more than ${KEY_BYTES_MAX} bytes`);
+    throw new CrdtError(
+      "LIMIT_EXCEEDED",
+      `a key has more than ${KEY_BYTES_MAX} bytes; in a set's element other than a string, bytes above 127 count twice`,
+    );
   writer.string(key);
 }

@@ -12,6 +12,7 @@ export interface GSetMutator<T> extends SetView<T> {
   /**
    * Adds an element, and returns whether it was new. Throws `TypeError` for anything but a {@link Value}, and
    * `LIMIT_EXCEEDED` above 1 024 bytes.
+   * In an element other than a string, each byte above 127 counts twice.
    */
   add(element: T): boolean;
 }

@@ -13,6 +13,7 @@ export interface OrSetMutator<T> extends SetView<T> {
   /**
    * Adds an element. Adding an existing element again protects it from a concurrent removal. Throws `TypeError` for
    * anything but a {@link Value}, and `LIMIT_EXCEEDED` above 1 024 bytes.
+   * In an element other than a string, each byte above 127 counts twice.
    */
   add(element: T): void;
   /** Removes an element, with all its known additions, and returns whether it existed. */

@@ -3,6 +3,7 @@ import type { StorageTarget } from "@coppice/storage/registry";
 import { join } from "node:path";
 import { type ServerError, invalidOptions as invalid } from "../error.ts";
 import { isInDirectory, nameOf } from "./layout.ts";
+import { shellWord } from "../shell-word.ts";
 
 /** The name of a domain, or undefined for the node with all domains that have no storage of their own. */
 export type Subject = string | undefined;
@@ -22,8 +23,8 @@ export function storedElsewhere(data: string, subject: Subject, from: StorageTar
   // Two engines in one directory would share their inventory and secrets.
   const isBeside = isInDirectory(to) && from.location === to.location;
   const apart = isBeside ? { ...to, location: join(to.location ?? "", `${to.scheme}-store`) } : to;
-  const domain = subject === undefined ? "" : ` --domain ${quoted(subject)}`;
-  const command = `coppice migrate${domain} --to ${argumentFor(apart)} --data ${quoted(data)}`;
+  const domain = subject === undefined ? "" : ` --domain ${shellWord(subject)}`;
+  const command = `coppice migrate${domain} --to ${argumentFor(apart)} --data ${shellWord(data)}`;
   const then = isBeside ? ", and put that storage into the settings" : "";
   const address = isInDirectory(to) ? "" : " with URL set to the address in the settings";
   return invalid(
@@ -40,7 +41,7 @@ export function storedTwice(subject: Subject, from: StorageTarget, to: StorageTa
 }
 
 export function notInSettings(domain: string, place: string): ServerError {
-  const setting = quoted(`${domain}.storage=${place}`);
+  const setting = shellWord(`${domain}.storage=${place}`);
   return invalid(
     `${subjectName(domain)} is stored in ${place}: start the node with --domains ${setting}. ${freshStart(domain)}`,
   );
@@ -53,15 +54,11 @@ export function otherEngine(wanted: StorageTarget, found: StorageTarget): Server
 }
 
 function freshStart(subject: Subject): string {
-  const option = subject === undefined ? "--fresh" : `--domains ${quoted(`${subject}.fresh=true`)}`;
+  const option = subject === undefined ? "--fresh" : `--domains ${shellWord(`${subject}.fresh=true`)}`;
   return `To go on without that data, start once with ${option}`;
 }
 
 /** The address of a server may hold a password. A bare placeholder would pass for the name of a directory. */
 function argumentFor(target: StorageTarget): string {
-  return isInDirectory(target) ? quoted(nameOf(target).replaceAll(/[%?]/g, encodeURIComponent)) : '"$URL"';
-}
-
-function quoted(word: string): string {
-  return /^[\w%+,./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+  return isInDirectory(target) ? shellWord(nameOf(target).replaceAll(/[%?]/g, encodeURIComponent)) : '"$URL"';
 }

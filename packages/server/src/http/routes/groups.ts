@@ -195,6 +195,8 @@ async function deleteGroup(
     });
   } else await remove(status.digest);
   userWrites.deleted(user, id);
+  const author = user === undefined ? `token ${grant.info.id}` : `user ${JSON.stringify(user.id)}`;
+  new NodeInternals(node).inform("group-deleted", "GROUP_DELETED", `${author} has deleted the group ${text}`);
 }
 
 function valueRoute(app: FastifyInstance, context: RouteContext): void {

@@ -132,7 +132,9 @@ export function toProblem(error: unknown): Problem {
   if (error instanceof RequestFailure) return { ...toProblem(error.cause), ...error.details };
   const known = knownError(error);
   if (known !== undefined) {
-    return problem(known.code, known.message, error instanceof CrdtError ? UNPROCESSABLE : UNAVAILABLE);
+    // A caller of HTTP cannot follow the library's remedy.
+    const detail = known.message.replace("open it with { recreate: true }", 'send a write with "recreate": true');
+    return problem(known.code, detail, error instanceof CrdtError ? UNPROCESSABLE : UNAVAILABLE);
   }
   const fastify = error as Partial<FastifyError>;
   return fromFastify(fastify) ?? problem("INTERNAL", "the server failed; its log has the cause");

@@ -20,6 +20,8 @@ export function pathAdvice(path: string): string {
       "see docs/operations/proxies.md"
     );
   }
+  if (/^\/v1\/(?:members|diagnosis|invites|leave)$/.test(path))
+    return "; only a daemon has it, so use coppice start or startDaemon in place of startGateway or a fleet";
   const prefixEnd = path.indexOf("/v1/", 1);
   if (prefixEnd < 0) return "";
   return `; remove ${path.slice(0, prefixEnd)} from the node's URL, or have the proxy remove it: see docs/operations/proxies.md`;

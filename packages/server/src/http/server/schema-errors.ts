@@ -21,6 +21,8 @@ export function describeSchemaErrors(errors: readonly FastifySchemaValidationErr
 }
 
 function reasonOf({ keyword, params, message = "does not match" }: FastifySchemaValidationError): string {
+  if (params["additionalProperty"] === "expireAfterMs")
+    return 'cannot have "expireAfterMs", which is a setting of a domain: see --domains NAME.expireAfterMs';
   if (keyword === "additionalProperties") return `cannot have ${JSON.stringify(params["additionalProperty"])}`;
   if (keyword === "required") return `lacks ${JSON.stringify(params["missingProperty"])}`;
   if (keyword === "enum")

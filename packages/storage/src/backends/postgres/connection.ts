@@ -9,7 +9,7 @@ import type { Statement } from "./statements.ts";
 
 /** What every connection sets for itself: rows are always found by an index, however little the server knows of them. */
 const SETTINGS = `(VALUES ('synchronous_commit', 'on'), ('jit', 'off'), ('enable_seqscan', 'off'), ('enable_hashjoin', 'off'),
-  ('enable_mergejoin', 'off'), ('statement_timeout', '0'), ('idle_session_timeout', '0'),
+  ('enable_mergejoin', 'off'), ('statement_timeout', '0'), ('idle_session_timeout', '0'), ('client_min_messages', 'warning'),
   ('tcp_keepalives_idle', '10'), ('tcp_keepalives_interval', '5'), ('tcp_keepalives_count', '3')) AS wanted(name, value)
   WHERE current_setting(name, true) IS NOT NULL`;
 const APPLY = `SELECT set_config(name, value, false) FROM ${SETTINGS}`;
@@ -122,7 +122,7 @@ export class Connection {
         this.#client.query<unknown[]>(query).then(resolve, reject);
       });
       this.#isUnfinished = false;
-      if (this.#wasWaitCancelled) throw new Error("the wait for a synchronous standby was cancelled");
+      this.checkStandby();
       return rows;
     } catch (error) {
       if (error instanceof this.#ServerError) this.#isUnfinished = false;
@@ -130,6 +130,13 @@ export class Connection {
     } finally {
       socket.setTimeout(0, silent);
     }
+  }
+
+  /** Throws if a standby may lack a commit of this session, and ends the session then. */
+  checkStandby(): void {
+    if (!this.#wasWaitCancelled) return;
+    this.destroy();
+    throw new Error("the wait for a synchronous standby was cancelled");
   }
 
   async cancelUnfinished(): Promise<void> {

@@ -105,6 +105,7 @@ export class Owner {
         if (writes === undefined) throw this.#end(await this.#locked());
       }
       if (isTransaction) await connection.execute("COMMIT");
+      connection.checkStandby();
       this.#writes = writes as number;
       this.#respondedAt = performance.now();
     } catch (error) {
@@ -131,6 +132,7 @@ export class Owner {
       text: `INSERT INTO ${this.#place.schema}.secrets VALUES ($1, $2) ON CONFLICT (name) DO UPDATE SET value = excluded.value`,
       values: [name, bytes],
     });
+    connection.checkStandby();
   }
 
   async close(): Promise<void> {
