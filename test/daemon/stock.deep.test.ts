@@ -60,8 +60,10 @@ class Buyers {
 
   async #keepBuying(client: HttpClient): Promise<void> {
     while (this.#isBuying) {
-      const result = await client.take(TEA).catch((error: unknown) => expect(error).toBeInstanceOf(HttpClientError));
-      expect(result?.taken).not.toBe(false);
+      const result = await client.take(TEA).catch((error: unknown) => {
+        if (!(error instanceof HttpClientError)) throw error;
+      });
+      if (result?.taken === false) throw new Error("a buyer was refused, although most of the stock is left");
       if (result?.taken === true) this.sold++;
       await sleep(10);
     }

@@ -180,7 +180,7 @@ test("a single daemon reclaims its stock after a restart", { tags: "deep" }, asy
   expect(await a.run("do", "shop/stock", "decrement")).toContain('"holders" lists');
   const holders = await a.run("do", "shop/stock", "holders");
   const [actor = ""] = /"[\da-f]{32}"/.exec(holders) ?? [];
-  expect(holders).toContain(`${actor.slice(1, -1)}  ${a.id} (replaced)`);
+  expect(holders).toContain(`${actor.slice(1, -1)} ${a.id} (replaced)`);
   expect(holders).toContain(`${a.id} (running)`);
   await a.run("do", "shop/stock", "reclaim", actor);
   await a.run("do", "shop/stock", "decrement");
