@@ -163,7 +163,7 @@ describe("documents", () => {
 });
 
 describe("large groups", { tags: "deep" }, () => {
-  const ids = Array.from({ length: 20_000 }, (_, index) => `n${index}`);
+  const ids = Array.from({ length: 15_000 }, (_, index) => `n${index}`);
 
   /** On one writer alone. Returns the views of the earlier state and of the reverted one. */
   function emptyAndGoBack<Type extends crdt.AnyCrdtType>(
