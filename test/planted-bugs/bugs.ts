@@ -5,6 +5,7 @@ import { ATTACHMENT_BUGS } from "./attachment-bugs.ts";
 import { CRDT_BUGS } from "./crdt-bugs.ts";
 import { DERIVED_BUGS } from "./derived-bugs.ts";
 import { FLEET_BUGS } from "./fleet-bugs.ts";
+import { HISTORY_BUGS } from "./history-bugs.ts";
 import { LIST_BUGS } from "./list-bugs.ts";
 import { MEMBERSHIP_BUGS } from "./membership-bugs.ts";
 import { RECOVERY_BUGS } from "./recovery-bugs.ts";
@@ -38,6 +39,8 @@ export interface PlantedBug {
   readonly isOfFeeds?: boolean;
   /** Whether the attachment worlds are to notice it. */
   readonly isOfAttachments?: boolean;
+  /** Whether the history worlds are to notice it. */
+  readonly isOfHistory?: boolean;
   /** The test that must notice it, in place of a simulation. */
   readonly test?: NamedTest;
 }
@@ -211,5 +214,6 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...FLEET_BUGS,
   ...MEMBERSHIP_BUGS,
   ...ATTACHMENT_BUGS,
+  ...HISTORY_BUGS,
   ...RECOVERY_BUGS,
 ];

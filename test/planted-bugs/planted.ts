@@ -54,6 +54,7 @@ function worldsOf(bug: PlantedBug): Promise<RunSeed> {
   if (bug.isOfDevices === true) return deviceWorlds();
   if (bug.isOfFeeds === true) return feedWorlds();
   if (bug.isOfAttachments === true) return attachmentWorlds();
+  if (bug.isOfHistory === true) return historyWorlds();
   return bug.isOfMembership === true ? membershipWorlds() : memberWorlds(bug);
 }
 
@@ -90,6 +91,11 @@ async function deviceWorlds(): Promise<RunSeed> {
 async function attachmentWorlds(): Promise<RunSeed> {
   const { runAttachmentWorld } = await import("../simulation/attachments/run.ts");
   return async (seed) => (await runAttachmentWorld(seed)).violation;
+}
+
+async function historyWorlds(): Promise<RunSeed> {
+  const { runHistoryWorld } = await import("../simulation/history/run.ts");
+  return async (seed) => (await runHistoryWorld(seed)).violation;
 }
 
 async function memberWorlds({ options }: PlantedBug): Promise<RunSeed> {

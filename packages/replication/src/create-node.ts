@@ -5,10 +5,11 @@ import { NodeServices } from "./roles/member/node-services.ts";
 import { validateWriteOptions } from "./clients/access/checks.ts";
 import { prepareClient } from "./roles/client/client-role.ts";
 import type { Core } from "./core/core.ts";
+import type { StartScratch } from "./roles/member/history/past-node.ts";
 import { MemberInquiries } from "./roles/member/member-inquiries.ts";
 import { MemberRole } from "./roles/member/member-role.ts";
 import { mergeGroup } from "./roles/member/merge-group.ts";
-import { Node } from "./roles/member/node.ts";
+import { Node, servicesOf } from "./roles/member/node.ts";
 import { tabInquiries } from "./roles/member/tab-inquiries.ts";
 import { withScans } from "./roles/member/tab-scans.ts";
 import type { LocalRole } from "./node/local-role.ts";
@@ -40,7 +41,17 @@ export async function createNode<const Word = never>(
   options: NodeOptions<Widened<Word>>,
   starting: SignalOptions = {},
 ): Promise<Node> {
-  return await startChecked(options as NodeOptions, starting);
+  const node = await startChecked(options as NodeOptions, starting);
+  const { history } = servicesOf(node);
+  if (history !== undefined) history.startScratch = startScratch;
+  return node;
+}
+
+async function startScratch(refusal: Error): ReturnType<StartScratch> {
+  const node = await startChecked({}, {});
+  const services = servicesOf(node);
+  services.refusal = refusal;
+  return { node, driver: services.role.driver };
 }
 
 async function startChecked(options: NodeOptions, starting: SignalOptions): Promise<Node> {

@@ -107,11 +107,16 @@ class Life {
     }
     await Promise.all(running);
     // The client's writes must not arrive after a checkpoint that they precede.
+    await this.#confirmClient().catch(() => this.#confirmClient());
+    await this.#client.sync();
+    await sleep(1500);
+  }
+
+  /** It fails once if the client has missed a deletion. */
+  async #confirmClient(): Promise<void> {
     await withMap(this.#client, FLAGS, (map) =>
       map.mutate((flags) => flags.set("open", "yes"), { ack: { replicas: 1 }, timeoutMs: 60_000 }),
     );
-    await this.#client.sync();
-    await sleep(1500);
   }
 
   async #fault(member: Member): Promise<void> {
@@ -230,8 +235,7 @@ class Life {
       const history = (await member.records()).filter(({ key }) => /^(h|i|mh)/.test(key));
       const bytes = history.reduce((sum, record) => sum + record.bytes, 0);
       world.count(bytes > 0 ? "disks with history" : "disks without history", `${member.name} ${bytes}`);
-      if (world.historyMs !== undefined && bytes > 0)
-        world.violate(5, `${member.name} still has ${history[0]?.key}`);
+      if (world.historyMs !== undefined && bytes > 0) world.violate(5, `${member.name} still has ${history[0]?.key}`);
       if (member.diskKind === "small" && bytes > (member.freeBytes + bytes) / 4)
         world.violate(5, `${member.name} has ${bytes} bytes of history`);
       await using backend = member.disk.clone().backend();

@@ -41,6 +41,11 @@ export interface OpenProgress {
 export interface OpenTableOptions {
   /** Opens only this partition: a value of the field in `partitionBy`, or a number from `partitionOf`. Default: all. */
   readonly partition?: Partition;
+  /**
+   * Opens the table as it was at this time, from the node's history (*preview*). Its rows never change, and writes throw `FORBIDDEN`.
+   * The call then also rejects as `History.read` does. Default: the present.
+   */
+  readonly at?: Date | number;
   /** Whether to recreate a table that was dropped. Default false. */
   readonly recreate?: boolean;
   /**

@@ -6,6 +6,7 @@
 export {
   type Attachments,
   type AttachmentsOptions,
+  type DeleteOptions,
   type PutOptions,
   type ReadOptions,
   openAttachments,
@@ -16,3 +17,4 @@ export type { ListedAttachment } from "./file-index.ts";
 export { type AttachmentRef, isAttachmentRef } from "./reference.ts";
 export type { AttachmentStatus } from "./status.ts";
 export type { AttachmentProgress, TransferOptions } from "./transfer.ts";
+export type { DeletedAttachment } from "./trash.ts";

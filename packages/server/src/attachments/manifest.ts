@@ -63,8 +63,12 @@ export class Manifest {
     throw new AttachmentError("INVALID_REFERENCE", message);
   }
 
-  async hash(): Promise<string> {
-    return bytesToHex(await sha256(this.bytes));
+  static async hashOf(bytes: Uint8Array): Promise<string> {
+    return bytesToHex(await sha256(bytes));
+  }
+
+  hash(): Promise<string> {
+    return Manifest.hashOf(this.bytes);
   }
 
   async add(index: number, part: Uint8Array): Promise<void> {

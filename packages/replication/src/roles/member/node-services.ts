@@ -60,6 +60,8 @@ export class NodeServices<OwnRole extends Role = Role> {
   declare accounts: Accounts | undefined;
   /** Of a member, except in a browser. */
   declare history: HistoryKeeper | undefined;
+  /** Of a node that shows the past: what its writes throw. */
+  declare refusal: Error | undefined;
   /** Only gateways use these, so `NodeInternals` makes them and pages do not load them. */
   declare receipts: Receipts | undefined;
   declare userWrites: UserWrites | undefined;
@@ -125,7 +127,10 @@ export class NodeServices<OwnRole extends Role = Role> {
             this.#driver.transport().discovered(addresses, "peers", teller);
         },
       },
-      checkMember: ({ domain }) => checkMember(this.#driver.options, domain, this.#driver.id),
+      checkMember: ({ domain }) => {
+        if (this.refusal !== undefined) throw this.refusal;
+        checkMember(this.#driver.options, domain, this.#driver.id);
+      },
       checkDomain: (id) => checkDomain(this.#driver.options, id),
       withLags: (peers) =>
         withLags(peers, lagsOf(this.#driver.core)).map((peer) =>

@@ -113,16 +113,18 @@ export function encodeSummary(summary: Summary, key: string): Uint8Array {
   return seal(writer, key, start);
 }
 
-/** Throws `CORRUPT` or `UNSUPPORTED_FORMAT`. */
-export function decodeSummary(bytes: Uint8Array, key: string): Summary {
-  const reader = versioned(bytes, key);
-  return decodeSealed(() => {
+/** Undefined for one that is damaged or of a newer version: history is expendable. */
+export function readSummary(key: string, bytes: Uint8Array): Summary | undefined {
+  try {
+    const reader = versioned(bytes, key);
     const flags = reader.byte();
     const summary = { type: reader.string() } as Summary;
     for (const [bit, name] of FLAGS.entries()) summary[name] = (flags & (1 << bit)) !== 0;
     for (const name of NUMBERS) summary[name] = reader.uint();
     return summary;
-  });
+  } catch {
+    return undefined;
+  }
 }
 
 /** Joins neighbouring records without an arrival time: a record's bytes are a plain sequence of runs. */

@@ -3,13 +3,14 @@ import type { Codec } from "#platform";
 import type { Discarded, Op } from "../../backend.ts";
 import { StorageError, orDamaged } from "../../error.ts";
 import { type GroupId, decodeGroupKey, encodeGroupId } from "../../group-id.ts";
+import { readSummary } from "../formats/chapter.ts";
 import { decodeNote } from "../formats/group-note.ts";
 import { AUTHOR_SPACE, SUMMARY_SPACE } from "../formats/store-keys.ts";
 import type { PackedCommit, PackedEpoch } from "../pack-commit.ts";
 import type { GroupNote } from "../storage-types.ts";
 import { type LookupsEnvironment, readPresent } from "../store-lookups.ts";
 import { ChapterWriter, type Replaced, WRITE_BYTES, type WriterEnvironment } from "./chapter-writer.ts";
-import { type Chapter, readChapters, readSummary } from "./chapters.ts";
+import { type Chapter, readChapters } from "./chapters.ts";
 import { BYTES_MIN, HISTORY_SPACES, type Removal, Sweep, removalOf } from "./sweeper.ts";
 
 const WEEK_MS = 7 * 24 * 3_600_000;
@@ -119,8 +120,9 @@ export class Archive {
   async #copy(groups: readonly Replaced[]): Promise<void> {
     const { engine, codec } = this.#store;
     const write = (ops: readonly Op[], bytes: number): Promise<void> => this.#write(ops, bytes);
+    const erase = (key: string): Promise<boolean> => this.#eraseInTurn(key);
     const now = Math.floor(this.#options.now());
-    const writer = new ChapterWriter({ engine, codec, now, timesOf: this.#options.timesOf, write });
+    const writer = new ChapterWriter({ engine, codec, now, timesOf: this.#options.timesOf, write, erase });
     for (const slice of inSlices(groups)) {
       for (const result of await Promise.allSettled(slice.map((group) => writer.add(group)))) {
         // A damaged group gets a gap, and takes no other with it.

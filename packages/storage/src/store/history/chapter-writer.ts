@@ -6,11 +6,11 @@ import { StorageError } from "../../error.ts";
 import {
   type PieceRecord,
   type Summary,
-  decodeSummary,
   encodePiece,
   encodeSummary,
   leadsTo,
   pieceKey,
+  readSummary,
   summaryKey,
 } from "../formats/chapter.ts";
 import { type Mark, decodeRecord, slotOf } from "../formats/group-record.ts";
@@ -42,6 +42,7 @@ export interface WriterEnvironment {
   readonly now: number;
   /** The times of the first and the last event of a record, in Unix milliseconds. */
   timesOf(record: PieceRecord): readonly [number, number];
+  erase(key: string): Promise<unknown>;
   /** `bytes` is what the operations add to the history. */
   write(ops: readonly Op[], bytes: number): Promise<void>;
 }
@@ -67,7 +68,9 @@ export class ChapterWriter {
     const { key, state, nextEpoch } = group;
     const { newest, previous } = state;
     const stored = await this.#environment.engine.get(summaryKey(key));
-    let last = stored && decodeSummary(stored, summaryKey(key));
+    let last = stored && readSummary(summaryKey(key), stored);
+    // Nothing else says which numbers its chapters have.
+    if (stored !== undefined && last === undefined) await this.#environment.erase(key);
     if (newest.generation > 0) last = await this.#addSpan(group, last, previous, newest.seq);
     if (nextEpoch === 0) return;
     last = await this.#addSpan(group, last, newest, state.nextSeq);

@@ -7,9 +7,9 @@ import {
   type PieceRecord,
   type Summary,
   decodePiece,
-  decodeSummary,
   leadsTo,
   pieceKey,
+  readSummary,
   summaryKey,
 } from "../formats/chapter.ts";
 import { GroupRecord, decodeApart, decodeRecord, markOf, slotOf } from "../formats/group-record.ts";
@@ -40,16 +40,6 @@ export interface Present {
   readonly history: GroupHistory;
   readonly newest: GroupRecord;
   readonly other: Uint8Array | undefined;
-}
-
-/** Undefined for a summary that cannot be read: history is expendable. */
-export function readSummary(key: string, value: Uint8Array): Summary | undefined {
-  try {
-    return decodeSummary(value, key);
-  } catch (error) {
-    if (error instanceof StorageError) return undefined;
-    throw error;
-  }
 }
 
 async function summariesOf(backend: StorageBackend, group: string): Promise<Summary[]> {

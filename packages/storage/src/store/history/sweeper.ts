@@ -1,10 +1,9 @@
 // Keeps the history of one backend within its bounds of age and bytes.
 import { equals } from "uint8arrays/equals";
 import { type Entry, type Op, type StorageBackend, isKey } from "../../backend.ts";
-import { type Summary, encodeSummary, pieceKey } from "../formats/chapter.ts";
+import { type Summary, encodeSummary, pieceKey, readSummary } from "../formats/chapter.ts";
 import { AUTHOR_SPACE, PIECE_SPACE, SUMMARY_SPACE } from "../formats/store-keys.ts";
 import { scanSlots, wholeRecords } from "../record-slots.ts";
-import { readSummary } from "./chapters.ts";
 
 /** So much is allowed however little live data there is. */
 export const BYTES_MIN: number = 256 << 20;

@@ -96,7 +96,7 @@ export class Erasures {
     await this.#apply([erasure], async (ids) => {
       await first?.();
       // The removal of the content may have been written at another member.
-      await catchUp(role, ids(), call.signal);
+      await catchUp(role.driver, ids(), call.signal);
       return true;
     });
     const { peers } = exchange;
@@ -107,7 +107,9 @@ export class Erasures {
   async #follow(erasures: readonly Erasure[], teller: Peer): Promise<boolean> {
     const news = erasures.filter(([name]) => /^[\da-f]{16}$/.test(name) && !this.#applied.has(name));
     if (news.length === 0) return true;
-    const isDone = await this.#apply(news, (ids) => catchUp(this.#environment.role, ids(), undefined, [teller.id]));
+    const isDone = await this.#apply(news, (ids) =>
+      catchUp(this.#environment.role.driver, ids(), undefined, [teller.id]),
+    );
     for (const peer of isDone ? this.#environment.exchange.peers : [])
       if (peer !== teller) void this.#tell(peer, news, background()).catch(() => {});
     return isDone;

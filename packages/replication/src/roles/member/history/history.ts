@@ -11,6 +11,7 @@ import {
 } from "../../../basics/option-checks.ts";
 import { selectionOf } from "../../../core/directory/selections.ts";
 import { ReplicationError } from "../../../error.ts";
+import type { BaseNode } from "../../../node/base-node.ts";
 import { known } from "../../../node/groups.ts";
 import { checkType } from "../../../node/settings.ts";
 import type {
@@ -26,6 +27,7 @@ import type {
 import { ChangeListing } from "./changes.ts";
 import type { HistoryKeeper } from "./keeper.ts";
 import { exists, timeText } from "./past.ts";
+import { pastNode } from "./past-node.ts";
 import { Revert } from "./revert.ts";
 
 const CHANGES: OptionNames<ChangesOptions> = { from: true, to: true, limit: true, signal: true };
@@ -141,6 +143,12 @@ export class History {
   async erase(id: GroupId, options: SignalOptions = {}): Promise<ErasureReport> {
     const signal = checkSignal("erase", options);
     return await this.#keeper.erase([await this.#begin(id, signal)], signal);
+  }
+
+  /** @internal A node that has the groups of an id as they were at a time, and takes no writes. The caller closes it. */
+  async nodeAt(id: GroupId, at: Moment, signal: AbortSignal | undefined): Promise<BaseNode> {
+    const time = timeOf("at", at);
+    return await pastNode(this.#keeper, await this.#begin(id, signal), time, { signal, silent: new Set() });
   }
 
   /** Returns the selection of an id, once the storage has all changes so far. */

@@ -16,6 +16,7 @@ import { Erasures } from "./erasures.ts";
 import { Exchange } from "./exchange.ts";
 import { History } from "./history.ts";
 import { Past } from "./past.ts";
+import type { StartScratch } from "./past-node.ts";
 import { timesOf } from "./timeline.ts";
 
 const TICK_MS = 10_000;
@@ -40,6 +41,8 @@ export class HistoryKeeper {
   readonly history: History = new History(this);
   /** See `RevertEnvironment.spared`. */
   readonly spared: Set<string> = new Set();
+  /** Set by `createNode`. */
+  startScratch: StartScratch | undefined;
   readonly #services: NodeServices;
   #archives: Archive[] = [];
   #reverting: Promise<unknown> = Promise.resolve();

@@ -65,7 +65,7 @@ export class Revert {
     const own = id.length > 0 && role.driver.core.groups.has(encodeGroupId(id)) ? [id] : [];
     const isOther = (other: GroupId): boolean => ![...own.map(encodeGroupId), ...spared].includes(encodeGroupId(other));
     const ids = [...own, ...(await past.changedSince(selection, from)).map((group) => group.id).filter(isOther)];
-    await catchUp(role, ids, signal);
+    await catchUp(role.driver, ids, signal);
     await role.driver.committed();
     const isSingle = ids.length === 1 && known(role.driver, ids[0] as GroupId).phase !== "deleted";
     const planned = await this.#each(ids, isSingle && dryRun !== true);
