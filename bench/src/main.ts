@@ -38,6 +38,7 @@ const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ["feeds", "a write with a change feed beside one without, delay and backlog; starts PostgreSQL: two minutes"],
   ["expiry", "three members serve a million expiring keys while one is replaced: five minutes"],
   ["restarts", "outcomes of writes while daemons restart in turn: a minute"],
+  ["history", "the cost of the history for a hot counter and 100 000 groups, and a simulated week: five minutes"],
   ["stock", "take beside majority writes, with 1 and 64 callers at one of three members: half a minute"],
   ["cluster", "five daemons: creating and verifying 90 000 groups, a kill, a join: some minutes"],
   ["fleet", "servers on one PostgreSQL, which it starts: scaling, a million groups, deploys: five minutes"],
