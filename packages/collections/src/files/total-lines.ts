@@ -29,7 +29,7 @@ export class TotalLines {
   }
 
   #isTotal(row: Readonly<Record<string, unknown>>): boolean {
-    if (!LABEL.test(String(Object.values(row).find((cell) => (cell ?? "") !== "")))) return false;
+    if (!LABEL.test(firstCell(row))) return false;
     return [...this.#sums].some(([column, sums]) =>
       numbersOf(String(row[column])).some(
         (number, kind) => number !== 0 && Math.abs(number - (sums?.[kind] ?? NaN)) < 0.01,
@@ -38,7 +38,15 @@ export class TotalLines {
   }
 }
 
+function firstCell(row: Readonly<Record<string, unknown>>): string {
+  for (const column in row) if ((row[column] ?? "") !== "") return String(row[column]);
+  return "";
+}
+
 function numbersOf(cell: string): Sums {
+  // Every numeric cell of an import passes here, and most have no grouping or currency.
+  const plain = Number(cell);
+  if (!Number.isNaN(plain)) return [plain, cell.includes(".") ? Number(cell.replace(".", "")) : plain];
   const digits = cell.replaceAll(/[\s\p{Sc}']/gu, "");
   return [Number(digits.replaceAll(",", "")), Number(digits.replaceAll(".", "").replace(",", "."))];
 }
