@@ -78,6 +78,7 @@ const RARE: readonly Message[] = [
   },
   { kind: "checksums", id: 3, isReply: true, buckets: 1, sums: new Uint8Array(8) },
   { kind: "check", key: "sa!", epoch: 1, id: 3, isReply: true, digest: [1, 2], hash: "ab" },
+  { kind: "history", id: 3, isReply: false, body: Uint8Array.of(123, 125) },
   { kind: "more", domain: "a", version: 2, from: 64, upto: 96 },
   { kind: "fragment", id: 1, index: 0, count: 2, bytes: Uint8Array.of(9, 9) },
   { kind: "select", isSelected: true, selection: "tsa!" },
