@@ -41,12 +41,14 @@ async function compare(name: string, rounds: number, work: (side: number) => Pro
 async function hot(directory: string): Promise<void> {
   const nodes = await Promise.all(SIDES.map((options, side) => start(join(directory, `hot${side}`), options)));
   const counters = await Promise.all(nodes.map((node) => node.open("count", pnCounter)));
-  const increments = (total: number, together: number) => async (side: number): Promise<void> => {
-    for (let done = 1; done <= total; done++) {
-      const write = counters[side]?.mutate((counter) => counter.increment(1));
-      if (done % together === 0) await write;
-    }
-  };
+  const increments =
+    (total: number, together: number) =>
+    async (side: number): Promise<void> => {
+      for (let done = 1; done <= total; done++) {
+        const write = counters[side]?.mutate((counter) => counter.increment(1));
+        if (done % together === 0) await write;
+      }
+    };
   await compare("a million increments, 1 000 to a commit", 7, increments(1_000_000, 1000));
   await compare("100 000 increments, 64 to a commit", 7, increments(100_000, 64));
   await compare("5 000 increments, each awaited", 7, increments(5000, 1));
@@ -120,10 +122,14 @@ async function week(directory: string): Promise<void> {
   await node.close();
   await using backend = levelStorage(join(directory, "week"));
   await backend.open();
-  for (const [name, prefixes] of [["history", "hi"], ["present", "cs"]] as const) {
+  for (const [name, prefixes] of [
+    ["history", "hi"],
+    ["present", "cs"],
+  ] as const) {
     let bytes = 0;
     for (const prefix of prefixes)
-      for await (const page of backend.scan({ prefix })) for (const { key, value } of page) bytes += key.length + value.length;
+      for await (const page of backend.scan({ prefix }))
+        for (const { key, value } of page) bytes += key.length + value.length;
     console.log(`- ${name}: ${(bytes / 2 ** 20).toFixed(1)} MiB`);
   }
 }

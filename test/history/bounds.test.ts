@@ -30,10 +30,9 @@ test("keeps seven days, and leaves nothing of a group that has become idle", asy
     await stage.sweep(node);
   }
   for (const [step, at] of times.entries()) {
-    const [age, read] = [stage.now() - at, node.history.read(["g"], { at })];
-    if (age <= 7 * DAY_MS) expect(await read).toEqual({ k: `${step}` });
-    else if (age > 9 * DAY_MS) await expect(read).rejects.toThrow("the history here begins at");
-    else await read.catch(() => {});
+    const [age, kept, gone] = [stage.now() - at, { k: `${step}` }, "OUT_OF_REACH"];
+    const result = await node.history.read(["g"], { at }).catch(({ code }) => code);
+    expect(age <= 7 * DAY_MS ? [kept] : age > 9 * DAY_MS ? [gone] : [kept, gone]).toContainEqual(result);
   }
   stage.pass(8 * DAY_MS);
   await stage.sweep(node);

@@ -240,7 +240,8 @@ describe("attachments", () => {
           files: await openAttachments(node, ["photos"], isSealed ? { wrap: (type) => sealed(type, keys) } : {}),
         };
       };
-      let [a, b] = [await open("a"), await open("b")];
+      const a = await open("a");
+      let b = await open("b");
       const bytes = randomBytes(600_000);
       const [ref, other] = [
         await a.files.put(new File([bytes], "cat.jpg", { type: "image/jpeg" })),

@@ -113,7 +113,13 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "part.fresh = fresh;",
     "part.fresh = fresh; this.#environment.publish(group, fresh);",
   ),
-  core("a joined state is not stored", "persist before publish", "group/engine", "this.snapshotRequired = true;", ";"),
+  core(
+    "a joined state is not stored",
+    "persist before publish",
+    "group/engine",
+    'this.snapshotRequired = true;\n        this.#changed("remote");',
+    'this.#changed("remote");',
+  ),
   core(
     "a durable answer does not wait for the sync",
     "persist before publish",

@@ -2,9 +2,7 @@
 import { type JWTVerifyGetKey, createLocalJWKSet, createRemoteJWKSet, errors } from "jose";
 import { setTimeout as sleep } from "node:timers/promises";
 import { invalidOptions } from "../error.ts";
-
-/** A JSON Web Key Set, or its URL. */
-export type JwtKeys = string | URL | { readonly keys: readonly object[] };
+import type { JwtKeys } from "./jwt-options.ts";
 
 export interface KeyCacheOptions {
   readonly maxAgeMs: number;

@@ -5,7 +5,8 @@ import { CompiledRules } from "@coppice/replication";
 import { type GroupId, encodeGroupId } from "@coppice/storage";
 import { type CryptoKey, SignJWT, UnsecuredJWT, exportJWK, generateKeyPair } from "jose";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { type JwtOptions, jwt } from "./jwt.ts";
+import { jwt } from "./jwt.ts";
+import type { JwtOptions } from "./jwt-options.ts";
 
 const own = await generateKeyPair("ES256", { extractable: true });
 const foreign = await generateKeyPair("ES256");

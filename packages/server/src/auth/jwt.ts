@@ -3,36 +3,9 @@ import type { PeerId, Rules, User } from "@coppice/replication";
 import { type OptionNames, checkNames } from "@coppice/storage/basics";
 import { type JWTPayload, type JWTVerifyGetKey, type JWTVerifyOptions, errors, jwtVerify } from "jose";
 import { invalidOptions } from "../error.ts";
-import { type JwtKeys, KeysUnavailable, keySource } from "./jwt-keys.ts";
+import { KeysUnavailable, keySource } from "./jwt-keys.ts";
+import type { JwtOptions } from "./jwt-options.ts";
 import { joinRules, parseCommonRules, parseRules, placeholderWarnings, rulesForUser } from "./rule-text.ts";
-
-/** Options of {@link jwt}. */
-export interface JwtOptions {
-  /** The application's public keys: a JSON Web Key Set, or its URL (`https:`; `http:` on this machine only). */
-  readonly keys: JwtKeys;
-  /**
-   * The claim `aud` must name one of these, so that a token for another service is refused. With an `issuer`, a token without
-   * `aud` may name it in `client_id` or `azp`. If the option is left out, `issuer` is required, and only tokens without
-   * `aud` are accepted.
-   */
-  readonly audience?: string | readonly string[];
-  /** The required value of the claim `iss`. Set it if several issuers share keys. Default: any. */
-  readonly issuer?: string | undefined;
-  /** The claim with the user's id. Default `sub`. */
-  readonly userClaim?: string | undefined;
-  /** The claim with the user's rules: a name, or a path such as `app_metadata.coppice`. Default `coppice`. */
-  readonly rulesClaim?: string | undefined;
-  /** Rules for every user, written as in a token. `{user}` stands for the user's id: `{ write: ["notes/{user}/"] }`. */
-  readonly rules?: Rules | undefined;
-  /** How long after their last fetch keys are used while their URL fails. Default 86 400 000, one day. */
-  readonly keysMaxAgeMs?: number | undefined;
-  /** Called with the reason why a token was refused, which the client does not receive. Default: none. */
-  readonly onRefused?: (reason: string) => void;
-  /** Called when a fetch of the keys fails, also while cached keys hide that from users. */
-  readonly onKeysFailed?: (reason: string) => void;
-  /** Called for a rule in `rules` that looks mistaken. Default: `console.warn`. */
-  readonly onWarning?: (message: string) => void;
-}
 
 const NAMES: OptionNames<JwtOptions> = {
   keys: true,

@@ -1,6 +1,6 @@
 /** The settings `--access-…`. */
 import { type GroupId, parseGroupId } from "@coppice/storage/basics";
-import type { JwtOptions } from "../auth/jwt.ts";
+import type { JwtOptions } from "../auth/jwt-options.ts";
 import { ServerError } from "../error.ts";
 import { readTextFile } from "../text-file.ts";
 import { type BudgetOptions, budgetOptions } from "./budget-settings.ts";

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { TlsOptions } from "../http/server/app.ts";
+import type { TlsOptions } from "../http/server/tls-options.ts";
 import { followCertificate } from "./certificate.ts";
 
 test("a certificate is taken when its files have come to rest, and one that cannot be used is told of once", async () => {

@@ -1,4 +1,4 @@
-import type { TlsOptions } from "../http/server/app.ts";
+import type { TlsOptions } from "../http/server/tls-options.ts";
 import { readTls, type TlsFiles } from "./http-settings.ts";
 import type { Log } from "./log.ts";
 

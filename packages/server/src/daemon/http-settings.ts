@@ -1,6 +1,6 @@
 /** The settings of the HTTP server. */
 import { ServerError } from "../error.ts";
-import type { TlsOptions } from "../http/server/app.ts";
+import type { TlsOptions } from "../http/server/tls-options.ts";
 import type { ReadyWhen } from "../members/catch-up-watch.ts";
 import { type HttpLimits, LIMITS, LIMIT_NAMES, type LimitName } from "../http/server/limits.ts";
 import { readTextFile } from "../text-file.ts";

@@ -2,7 +2,7 @@
 import { getHeapStatistics } from "node:v8";
 import type { DomainPolicy, Limits, Logger, NodeOptions } from "@coppice/replication";
 import type { Gateway } from "../http/gateway.ts";
-import type { TlsOptions } from "../http/server/app.ts";
+import type { TlsOptions } from "../http/server/tls-options.ts";
 import type { AccessOptions } from "./access-settings.ts";
 import { followCertificate } from "./certificate.ts";
 import type { DomainSettings } from "./domain-settings.ts";

@@ -11,7 +11,8 @@ export {
   type WebSocketClientsOptions,
   webSocketClients,
 } from "@coppice/replication/http";
-export { type JwtOptions, jwt } from "../auth/jwt.ts";
+export { jwt } from "../auth/jwt.ts";
+export type { JwtOptions } from "../auth/jwt-options.ts";
 export type { Scope, TokenInfo } from "../auth/grant.ts";
 export { type NewToken, type TokenRequest, TokenStore } from "../auth/token-store.ts";
 export type { GatewayDomain } from "./groups/domains.ts";
@@ -19,7 +20,7 @@ export { type ClientGatewayOptions, Gateway, type GatewayOptions, startGateway }
 export { type VitePlugin, type ViteServer, hideFromVite } from "./hide-from-vite.ts";
 export { type AccountOptions, type MountedAccount, mountAccount } from "./mount-account.ts";
 export { type DashboardOptions, type MountedDashboard, mountDashboard } from "./mount-dashboard.ts";
-export type { TlsOptions } from "./server/app.ts";
+export type { TlsOptions } from "./server/tls-options.ts";
 export type { HttpLimits } from "./server/limits.ts";
 export { NoticeLog } from "../notice-log.ts";
 export type { Problem } from "./server/problem.ts";

@@ -8,7 +8,7 @@ const SECONDS_MAX = SEQ_MAX - 2 ** 26;
 const AHEAD_SECONDS_MAX = 7;
 
 /**
- * Chooses the new epochs of one import: at least the seconds since 2024. The next epoch after the known one would not do,
+ * @internal Chooses the new epochs of one import: at least the seconds since 2024. The next epoch after the known one would not do,
  * because two restores on different nodes would both choose it, and their states would merge.
  */
 export class EpochClock {

@@ -81,7 +81,13 @@ describe("formats", () => {
       journalPosition: 130,
       body: Uint8Array.of(9),
     });
-    expect(markOf(bytes)).toEqual({ generation: 2, position: 130, seq: 2 ** 33 + 7, isApart: false });
+    expect(markOf(bytes)).toEqual({
+      followsJournal: false,
+      generation: 2,
+      position: 130,
+      seq: 2 ** 33 + 7,
+      isApart: false,
+    });
     const corrupt = expect.objectContaining({ code: "CORRUPT" });
     expect(() => decodeRecord(bytes, "sother!", 0)).toThrow(corrupt);
     expect(() => decodeRecord(bytes, group, 1)).toThrow(corrupt);

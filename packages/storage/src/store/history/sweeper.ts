@@ -41,7 +41,7 @@ interface Stored extends Entry {
 /** How many bytes there are of each age. */
 class Ages {
   bytes = 0;
-  readonly #buckets: number[] = [];
+  readonly #buckets: (number | undefined)[] = [];
 
   add(ageMs: number, bytes: number): void {
     const bucket = Math.floor(AGE_STEPS * Math.log2(1 + Math.max(0, ageMs)));

@@ -24,11 +24,10 @@ import type {
   RevertOptions,
   RevertedGroup,
 } from "./api.ts";
-import { ChangeListing } from "./changes.ts";
-import type { HistoryKeeper } from "./keeper.ts";
+import { ChangeListing, type ChangesEnvironment } from "./changes.ts";
 import { exists, timeText } from "./past.ts";
-import { pastNode } from "./past-node.ts";
-import { Revert } from "./revert.ts";
+import { type PastNodeEnvironment, pastNode } from "./past-node.ts";
+import { Revert, type RevertEnvironment } from "./revert.ts";
 
 const CHANGES: OptionNames<ChangesOptions> = { from: true, to: true, limit: true, signal: true };
 const READ: OptionNames<ReadAtOptions> = { at: true, type: true, signal: true };
@@ -45,17 +44,23 @@ const REVERT: OptionNames<RevertOptions> = {
 /** The year 2001 in milliseconds. A time in seconds is below it for thousands of years, and would take back everything. */
 const TIME_MIN = 1e12;
 
+/** @internal */
+export interface Keeper extends ChangesEnvironment, PastNodeEnvironment, RevertEnvironment {
+  inTurn<Result>(revert: () => Promise<Result>): Promise<Result>;
+  erase(selections: readonly string[], signal: AbortSignal | undefined): Promise<ErasureReport>;
+}
+
 /**
  * What a member has kept of its groups' past (*preview*); see `Node.history`. Where a method takes an id, a tuple also covers the
  * groups below it, and `[]` covers all. Each rejects with `INVALID_OPTIONS`, `INVALID_GROUP_ID`, `MEMORY_SHORT` or `CLOSED`, and on
  * abort with the signal's reason.
  */
 export class History {
-  readonly #keeper: HistoryKeeper;
+  readonly #keeper: Keeper;
   readonly #author: Author;
 
   /** @internal */
-  constructor(keeper: HistoryKeeper, author: Author = {}) {
+  constructor(keeper: Keeper, author: Author = {}) {
     this.#keeper = keeper;
     this.#author = author;
   }

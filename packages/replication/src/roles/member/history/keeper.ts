@@ -1,15 +1,15 @@
 // Starts the history of a member, and joins its parts.
-import { Archive, type GroupId, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
+import { Archive, type GroupId, type GroupStorage, domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { invalid } from "../../../basics/option-checks.ts";
 import type { Group } from "../../../core/directory/group.ts";
 import { subdocumentPrefix } from "../../../core/group/subdocument-ids.ts";
+import type { MemberProtocol } from "../../../core/member-protocol.ts";
 import { nodeDigits } from "../../../core/node-name.ts";
 import type { Peer } from "../../../core/peers/peer.ts";
 import type { HistoryMessage } from "../../../core/wire/messages.ts";
 import type { Driver } from "../../../node/driver.ts";
 import type { LocalRole } from "../../../node/local-role.ts";
 import { policyOf } from "../../../node/settings.ts";
-import type { NodeServices } from "../node-services.ts";
 import type { Author, ErasureReport } from "./api.ts";
 import { Authors } from "./authors.ts";
 import { Erasures } from "./erasures.ts";
@@ -23,8 +23,13 @@ const TICK_MS = 10_000;
 /** One mistake may delete many groups. */
 const NOTICE_MS = 60_000;
 
+interface Services {
+  readonly storage: GroupStorage;
+  readonly members: MemberProtocol;
+}
+
 /** Call before the first commit. Undefined for a storage that cannot keep a history. */
-export async function openHistory(role: LocalRole, services: NodeServices): Promise<HistoryKeeper | undefined> {
+export async function openHistory(role: LocalRole, services: Services): Promise<HistoryKeeper | undefined> {
   if (services.storage.keepHistory === undefined) return undefined;
   const keeper = new HistoryKeeper(role, services);
   await keeper.erasures.load();
@@ -43,12 +48,12 @@ export class HistoryKeeper {
   readonly spared: Set<string> = new Set();
   /** Set by `createNode`. */
   startScratch: StartScratch | undefined;
-  readonly #services: NodeServices;
+  readonly #services: Services;
   #archives: Archive[] = [];
   #reverting: Promise<unknown> = Promise.resolve();
   #noticedAt = -Infinity;
 
-  constructor(role: LocalRole, services: NodeServices) {
+  constructor(role: LocalRole, services: Services) {
     const { driver } = role;
     [this.role, this.driver, this.#services] = [role, driver, services];
     this.exchange = new Exchange(driver);
