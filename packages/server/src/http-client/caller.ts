@@ -190,7 +190,8 @@ export class Caller {
 /** A proxy's page may have the status 200, and may be JSON too. */
 function isSuccess({ status, headers, json, isOfBatch }: Reply, { method }: Call): boolean {
   if (!isOk(status) || isOfBatch === true) return false;
-  if (method === "DELETE") return status === 204 && headers.get("session-token") !== null;
+  if (method === "DELETE")
+    return (status === 204 || (json !== undefined && "pending" in json)) && headers.get("session-token") !== null;
   return json !== undefined && RESULT_FIELDS.some((field) => field in json);
 }
 

@@ -1,8 +1,17 @@
 /** The bodies of requests and responses, as the server sends and the client reads them. */
-import type { AckLevel, Condition, FeedStatus, GroupStatus, PeerStatus, Verdict } from "@coppice/replication";
+import type {
+  AckLevel,
+  Condition,
+  FeedStatus,
+  GroupStatus,
+  HistoryChange,
+  PeerStatus,
+  RevertedGroup,
+  Verdict,
+} from "@coppice/replication";
 import { formatGroupId } from "@coppice/storage";
 import type { Scope } from "../auth/grant.ts";
-import type { UnreachedMember } from "../members/member.ts";
+import type { Member, UnreachedMember } from "../members/member.ts";
 import type { Operation } from "./groups/operations.ts";
 
 /** The values of the header `Node-Avoid`. */
@@ -40,6 +49,41 @@ export interface DrainedBody {
   readonly peers: number;
   /** The domains that have groups on the node, and that no peer replicates, or keeps only in memory. */
   readonly unreplicated?: readonly string[];
+}
+
+/** A {@link HistoryChange} with its id and times as texts. */
+export interface ChangeBody extends Omit<HistoryChange, "id" | "from" | "to"> {
+  readonly id: string;
+  readonly from: string;
+  readonly to: string;
+  /** Of a member that has a name. */
+  readonly nodeName?: string;
+}
+
+/** `GET /v1/history/changes` */
+export interface ChangePageBody {
+  readonly changes: readonly ChangeBody[];
+  /** The `to` of the next page; null for an empty one, which is the last. */
+  readonly next: string | null;
+}
+
+/** A {@link RevertedGroup} with the first of its paths, and the numbers of all. */
+export interface RevertedGroupBody extends Omit<RevertedGroup, "id"> {
+  readonly id: string;
+  readonly changedCount: number;
+  readonly keptCount: number;
+}
+
+/** `POST /v1/history/revert` */
+export interface RevertBody {
+  readonly counts: Readonly<Record<RevertedGroup["outcome"], number>>;
+  /** The first of them, refused ones first. */
+  readonly groups: readonly RevertedGroupBody[];
+}
+
+/** `DELETE /v1/history`, and a deletion with `erase` */
+export interface ErasureBody {
+  readonly pending: readonly Pick<Member, "peer" | "name">[];
 }
 
 /** A group without its value. */

@@ -45,7 +45,7 @@ export class MemberRole extends LocalRole {
     return deleting;
   };
   readonly subdocuments: Subdocuments = new Subdocuments(this.driver, this.deleteAlone);
-  readonly #sales: Sales = new Sales(this);
+  readonly #sales: Sales = new Sales(this, () => this.#services.history?.authors);
   readonly #services: NodeServices;
   readonly #clientEvents: EarlyEvents | undefined;
   readonly #known: KnownPeers;
@@ -289,8 +289,8 @@ export class MemberRole extends LocalRole {
     });
   }
 
-  take(group: Group, type: AnyCrdtType, amount: number, options: WaitOptions): Promise<boolean> {
-    return this.#sales.take(group, type, amount, options);
+  take(group: Group, type: AnyCrdtType, amount: number, options: WaitOptions, token?: string): Promise<boolean> {
+    return this.#sales.take(group, type, amount, options, token);
   }
 
   interruptSales(reason: Error): void {

@@ -16,25 +16,31 @@ import { known } from "../../node/groups.ts";
 import { hasLifetime } from "../../node/settings.ts";
 import { Replica } from "../../node/replica/replica.ts";
 import type { FeedObserver } from "./feed-observer.ts";
+import type { Authors } from "./history/authors.ts";
 import { reportWhenStored } from "./node-guard.ts";
 
 type AnyReplica = Replica<unknown, unknown, unknown>;
+
+/** A user, or the name of a token. */
+export type Writer = User | string;
 
 const NOTICES_BURST = 20;
 /** The default limit of a body. A larger request is charged in full, so it can exceed a budget only once. */
 const REQUEST_BYTES = 1 << 20;
 
-/** Without a user, as for the tokens of operators, nothing is checked or reported. Refusals throw `WRITE_REFUSED`. */
+/** The writes of a token are neither checked nor reported, but the history names it. Refusals throw `WRITE_REFUSED`. */
 export class UserWrites {
   readonly guard: WriteGuard;
   /** The groups that keep a value from an earlier response. */
   readonly #keepValues = new WeakSet<object>();
   readonly #driver: Driver;
   readonly #feeds: FeedObserver | undefined;
+  readonly #authors: Authors | undefined;
   readonly #imports: Imports;
   readonly #notices = new Bucket(1 / 1000, NOTICES_BURST);
 
-  constructor(driver: Driver, guard: WriteGuard, feeds: FeedObserver | undefined) {
+  constructor(driver: Driver, guard: WriteGuard, feeds: FeedObserver | undefined, authors: Authors | undefined) {
+    this.#authors = authors;
     this.#feeds = feeds;
     this.#driver = driver;
     this.guard = guard;
@@ -110,13 +116,14 @@ export class UserWrites {
    * @param refreshes whether the write of an equal row refreshes it
    */
   operate<Results, Result>(
-    user: User | undefined,
+    user: Writer | undefined,
     replica: AnyReplica,
     fn: (mutator: unknown) => Results,
     write: (prepared: (mutator: unknown) => Results) => Result,
     refreshes: boolean = this.#hasExpiringRows(replica),
   ): Result {
-    if (user === undefined) return write(refreshes ? (mutator) => fn(refreshingRows(mutator)) : fn);
+    if (typeof user !== "object")
+      return this.#byToken(user, replica, () => write(refreshes ? (mutator) => fn(refreshingRows(mutator)) : fn));
     const { guard } = this;
     const group = known(this.#driver, replica.id);
     guard.showAccepted(group.key, group);
@@ -147,6 +154,11 @@ export class UserWrites {
     return guard.record(user, group, () => write(charged));
   }
 
+  #byToken<Result>(token: string | undefined, { id }: AnyReplica, write: () => Result): Result {
+    if (token === undefined || this.#authors === undefined) return write();
+    return this.#authors.record({ token }, known(this.#driver, id), write);
+  }
+
   #hasExpiringRows({ id, type }: AnyReplica): boolean {
     return type.name === "rowmap" && hasLifetime(this.#driver.options, id);
   }
@@ -157,15 +169,15 @@ export class UserWrites {
    * @param update what `write` applies. It is charged even if it only deletes
    */
   edit<Result>(
-    user: User | undefined,
+    user: Writer | undefined,
     replica: AnyReplica,
     bytes: number,
     write: () => Result,
     update?: Uint8Array,
   ): Result {
-    if (user === undefined) {
+    if (typeof user !== "object") {
       if (bytes > 0) this.#admission?.checkUpdate(replica.id, bytes);
-      return write();
+      return this.#byToken(user, replica, write);
     }
     const engine = this.#engineFor(user, replica);
     // Changes of Automerge without `bytes` have waited for others, and were judged when they came.
@@ -237,9 +249,10 @@ export class UserWrites {
   }
 
   /** Calls `remove`, and tells feeds of the deletion in the tick in which it happens, so that one commit stores both. */
-  async delete(user: User | undefined, id: GroupId, remove: () => Promise<void>): Promise<void> {
+  async delete(writer: Writer, id: GroupId, remove: () => Promise<void>): Promise<void> {
     const { changeListeners, groups } = this.#driver.core.table;
     const key = encodeGroupId(id);
+    const [user, author] = typeof writer === "string" ? [undefined, { token: writer }] : [writer, { user: writer.id }];
     const listener = (changed: string): void => {
       if (changed !== key || groups.get(key)?.phase !== "deleted") return;
       changeListeners.delete(listener);
@@ -248,7 +261,7 @@ export class UserWrites {
     };
     if (this.#feeds !== undefined) changeListeners.add(listener);
     try {
-      await remove();
+      await (this.#authors?.deletingAs(author, key, remove) ?? remove());
     } finally {
       changeListeners.delete(listener);
     }

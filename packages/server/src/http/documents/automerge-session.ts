@@ -4,7 +4,7 @@ import { internalsOf } from "@coppice/replication/internal";
 import { type Following, type Grant, forbidden } from "../../auth/grant.ts";
 import { listRefusal } from "../groups/refused-writes.ts";
 import { ServerError } from "../../error.ts";
-import { type RouteContext, mayEdit } from "../groups/context.ts";
+import { type RouteContext, mayEdit, writerOf } from "../groups/context.ts";
 import type { AutomergeClient, AutomergeRoom } from "./automerge-room.ts";
 import { PROTOCOL_VERSION, type RepoMessage, readRepoMessage, relayedMessage, repoMessage } from "./automerge-wire.ts";
 import { restoredEpoch } from "./epoch-marks.ts";
@@ -298,7 +298,7 @@ export class AutomergeSession {
       work: () => this.#grant.user && this.#environment.userWrites.accounts?.work(this.#grant.user),
       refuse: (error) => this.#guarded(() => this.#failed(documentId, error)),
       mayWrite: () => mayEdit(this.#environment, this.#grant, group),
-      edit: (...edit) => this.#environment.userWrites.edit(this.#grant.user, ...edit),
+      edit: (...edit) => this.#environment.userWrites.edit(writerOf(this.#grant), ...edit),
       holdWaiting: (...message) => this.#environment.userWrites.holdWaiting(this.#grant.user, ...message),
     };
     const desk: Desk = {

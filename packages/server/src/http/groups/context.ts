@@ -1,8 +1,9 @@
 import type { AnyCrdtType } from "@coppice/crdt";
 import { type GroupId, encodeGroupId, formatGroupId, parseGroupId } from "@coppice/storage";
 import { type GroupStatus, type Node, type Replica, ReplicationError, allows } from "@coppice/replication";
-import { NodeInternals, type UserWrites } from "@coppice/replication/internal";
+import { NodeInternals, type UserWrites, type Writer } from "@coppice/replication/internal";
 import type { Grant } from "../../auth/grant.ts";
+import { tokenName } from "../../auth/token-store.ts";
 import type { Members } from "../../members/members.ts";
 import { SharedTimeouts } from "../../shared-timeout.ts";
 import type { DeclaredTypes } from "./declared-types.ts";
@@ -47,6 +48,10 @@ export interface RouteContext {
   readonly watchers: ConcurrencyLimit;
   /** Longest wait for an acknowledgement or a connection. */
   readonly waitMsMax: number;
+}
+
+export function writerOf({ user, info }: Grant): Writer {
+  return user ?? tokenName(info);
 }
 
 /** For the sockets of editors, which the guard lets in with the permission to read. */

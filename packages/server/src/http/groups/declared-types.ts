@@ -26,10 +26,16 @@ export class DeclaredTypes {
     this.#byDomain = byDomain;
   }
 
-  /** The type of a group's domain, if the group has that type. HTTP never gets the keys of an encrypted type. */
-  ofGroup(id: GroupId, name: string): AnyCrdtType | undefined {
+  /** The type of a group's domain. HTTP never gets the keys of an encrypted type. */
+  ofDomain(id: GroupId): AnyCrdtType | undefined {
     const type = this.#byDomain.get(domainOf(id));
-    return type?.name === name && type.encryption === undefined ? type : undefined;
+    return type?.encryption === undefined ? type : undefined;
+  }
+
+  /** The type of a group's domain, if the group has that type. */
+  ofGroup(id: GroupId, name: string): AnyCrdtType | undefined {
+    const type = this.ofDomain(id);
+    return type?.name === name ? type : undefined;
   }
 
   /** The type to write with, unless several or none come into question. Throws `INVALID_OPERATION` and `TYPE_CONFLICT`. */

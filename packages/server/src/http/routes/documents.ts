@@ -8,6 +8,7 @@ import {
   unknownGroup,
   withDeadline,
   withReplica,
+  writerOf,
 } from "../groups/context.ts";
 import {
   Consistency,
@@ -151,7 +152,7 @@ async function apply(
           signal,
           ...(ack === undefined ? {} : { ack }),
         });
-      const write = context.userWrites.edit(user, replica, body.length, mutate, body);
+      const write = context.userWrites.edit(writerOf(grant), replica, body.length, mutate, body);
       const digest = replica.digest();
       await write.catch((error: unknown) => Promise.reject(unacknowledged(error)));
       return { digest, write };

@@ -27,6 +27,7 @@ import {
   wasDeleted,
   withDeadline,
   withReplica,
+  writerOf,
 } from "../groups/context.ts";
 import { type ConditionHeaders, checkConditions, conditionHeaders, entityTag, isKnown } from "../groups/etag.ts";
 import { describeRows, listRows } from "../groups/fleet-listing.ts";
@@ -36,6 +37,8 @@ import { type Exchange, exchangeOf } from "../server/exchange.ts";
 import { exactObject, group, groupIdParams, numberInQuery, partialObject } from "../server/schemas.ts";
 import { toJson, writingJson } from "../groups/wire-json.ts";
 import { parseGroupPrefix } from "../../group-prefix.ts";
+import { deleteErasing } from "./history.ts";
+import { erasureSchema } from "./history-schemas.ts";
 
 export const VALUE_ROUTE = "/v1/groups/:id/value";
 const PAGE_DEFAULT = 100;
@@ -49,6 +52,10 @@ interface ListQuery {
   readonly prefix?: string;
   readonly after?: string;
   readonly limit?: string;
+}
+
+interface DeletionQuery {
+  readonly erase?: "true" | "false";
 }
 
 interface ValueQuery extends ReadQuery {
@@ -75,6 +82,17 @@ const listQuerySchema = partialObject({
   after: { type: "string", description: "`next` of the page before" },
   limit: numberInQuery(`Groups in a page, 1 to ${PAGE_MAX}, by default ${PAGE_DEFAULT}`),
 });
+
+const deletionQuerySchema = {
+  type: "object",
+  properties: {
+    erase: {
+      type: "string",
+      enum: ["true", "false"],
+      description: "Also erase its history at every member, even if it was deleted before; needs the scope `admin`",
+    },
+  },
+} as const;
 
 export const valueQuerySchema: { readonly properties: object } = partialObject({
   key: {
@@ -131,7 +149,7 @@ export function groupRoutes(app: FastifyInstance, context: RouteContext): void {
 
 function deletionRoute(app: FastifyInstance, context: RouteContext): void {
   const internals = new NodeInternals(context.node);
-  app.delete<{ Params: IdParams; Headers: ConditionHeaders & SessionHeaders }>(
+  app.delete<{ Params: IdParams; Querystring: DeletionQuery; Headers: ConditionHeaders & SessionHeaders }>(
     "/v1/groups/:id",
     {
       config: { needs: { scope: "write", over: "group", user: "delete" } },
@@ -140,19 +158,24 @@ function deletionRoute(app: FastifyInstance, context: RouteContext): void {
         tags: ["groups"],
         params: groupIdParams,
         headers: { type: "object", properties: { ...sessionHeadersSchema.properties, ...conditionHeaders } },
-        response: { 204: { type: "null" } },
+        querystring: deletionQuerySchema,
+        response: { 200: erasureSchema, 204: { type: "null" } },
       },
     },
-    async ({ params, headers, grant }, reply) => {
+    async ({ params, query, headers, grant }, reply) => {
+      const erases = query.erase === "true";
+      if (erases) grant.require("admin");
       const id = parseGroupId(params.id);
       const consistency = new Consistency(context, headers);
       await consistency.reach(id, grant);
       await consistency.confirmAbsence(id, grant);
       if ((headers["if-match"] ?? headers["if-none-match"]) !== undefined) await replay(context, [id], grant);
       const checked = context.userWrites.isChecked(grant.user, id) ? "deletion" : undefined;
-      await conditionally(context, id, headers, () => deleteGroup(context, params.id, headers, grant), checked);
+      const remove = (): Promise<void> =>
+        conditionally(context, id, headers, () => deleteGroup(context, params.id, headers, grant), checked);
+      const erasure = await (erases ? deleteErasing(context, id, grant, remove) : remove());
       consistency.answer(reply, () => internals.epochToken(id));
-      return reply.code(204).send();
+      return erasure ?? reply.code(204).send();
     },
   );
 }
@@ -184,7 +207,7 @@ async function deleteGroup(
     grant.checkValid();
     checkConditions(conditions, digest);
     return withDeadline(context, context.waitMsMax, (signal) =>
-      userWrites.delete(user, id, () => node.delete(id, { signal })),
+      userWrites.delete(writerOf(grant), id, () => node.delete(id, { signal })),
     );
   };
   if (userWrites.isChecked(user, id)) {

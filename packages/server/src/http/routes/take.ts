@@ -1,9 +1,10 @@
 // Sells from a stock through a majority of the members.
-import type { pnCounter } from "@coppice/crdt";
-import { type ReplicaOf, ReplicationError } from "@coppice/replication";
+import { ReplicationError } from "@coppice/replication";
+import type { NodeInternals } from "@coppice/replication/internal";
 import { parseGroupId } from "@coppice/storage";
 import type { FastifyInstance } from "fastify";
 import type { Grant } from "../../auth/grant.ts";
+import { tokenName } from "../../auth/token-store.ts";
 import { ServerError } from "../../error.ts";
 import type { TakeBody, TakeRequest } from "../api.ts";
 import { Consistency, type SessionHeaders, sessionHeadersSchema, tokenIfShort } from "../groups/consistency.ts";
@@ -48,7 +49,7 @@ export function takeRoute(app: FastifyInstance, context: RouteContext, keys: Ide
         consistency: isHere ? "local" : "majority",
         ...(timeoutMs !== undefined && { timeoutMs }),
       });
-      const take = (): Promise<Verdict> => sell(context, consistency, params.id, amount, grant);
+      const take = (): Promise<Verdict> => sell(context, keys.node, consistency, params.id, amount, grant);
       const key = headers["idempotency-key"];
       const verdict = key === undefined ? await take() : await takeOnce(keys, { id, key, amount }, take);
       if (verdict.isReplayed === true) void reply.header("idempotent-replayed", "true");
@@ -68,6 +69,7 @@ function checkRequest(grant: Grant, headers: ConditionHeaders): void {
 
 async function sell(
   context: RouteContext,
+  internals: NodeInternals,
   consistency: Consistency,
   text: string,
   amount: number,
@@ -79,7 +81,7 @@ async function sell(
   return await withReplica(context, group, async (replica) => {
     grant.checkValid();
     const wait = { timeoutMs: consistency.timeoutMs, signal: context.closed };
-    const taken = await (replica as ReplicaOf<typeof pnCounter>).take(amount, wait);
+    const taken = await internals.take(tokenName(grant.info), replica, amount, wait);
     return { taken, sessionToken: tokenIfShort(() => replica.sessionToken()) };
   });
 }

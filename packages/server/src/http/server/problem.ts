@@ -90,6 +90,7 @@ const STATUS: { readonly [code: string]: number | undefined } = {
   ACCESS_UNAVAILABLE: 503,
   PRECONDITION_FAILED: 412,
   RATE_LIMITED: 429,
+  REVERT_REFUSED: 409,
   STORAGE_FAILED: 503,
   TIMEOUT: 504,
   TOKEN_REVOKED: 401,

@@ -8,27 +8,34 @@ import type { Group } from "../../../core/directory/group.ts";
 import { ReplicationError, closed } from "../../../error.ts";
 import { Replica } from "../../../node/replica/replica.ts";
 import type { Role } from "../../../node/role.ts";
-import { Seller } from "./seller.ts";
+import type { Authors } from "../history/authors.ts";
+import { type Marking, Seller } from "./seller.ts";
 
 export class Sales {
   readonly #role: Role;
+  readonly #authors: () => Authors | undefined;
   /** Of the groups with pending calls. */
   readonly #sellers = new Map<Group, Seller>();
 
-  constructor(role: Role) {
+  constructor(role: Role, authors: () => Authors | undefined) {
+    this.#authors = authors;
     this.#role = role;
   }
 
-  take(group: Group, type: AnyCrdtType, amount: number, options: WaitOptions): Promise<boolean> {
+  take(group: Group, type: AnyCrdtType, amount: number, options: WaitOptions, token?: string): Promise<boolean> {
     const deadline = checkWait("take", options);
     this.#check(group, type, amount);
     checkAborted(deadline.signal);
-    return (this.#sellers.get(group) ?? this.#open(group, type)).take(amount, deadline);
+    return (this.#sellers.get(group) ?? this.#open(group, type)).take(amount, deadline, token);
   }
 
   #open(group: Group, type: AnyCrdtType): Seller {
+    const mark: Marking = (token, write) => {
+      const authors = this.#authors();
+      return token === undefined || authors === undefined ? write() : authors.record({ token }, group, write);
+    };
     // A buyer may close its handle while the seller still has to give back.
-    const seller = new Seller(new Replica(type, this.#role.host(group, type)), () => this.#sellers.delete(group));
+    const seller = new Seller(new Replica(type, this.#role.host(group, type)), mark, () => this.#sellers.delete(group));
     this.#sellers.set(group, seller);
     return seller;
   }

@@ -24,7 +24,11 @@ const GRACE_MS = 50;
 const DOUBLINGS_MAX = 4;
 const GIVE_BACK_AGAIN_MS = 1000;
 
+/** Runs a write, for which the history names the token. */
+export type Marking = <Result>(token: string | undefined, write: () => Result) => Result;
+
 interface Order {
+  readonly token: string | undefined;
   readonly amount: number;
   /** On the clock of `performance.now`. */
   readonly endsAt: number;
@@ -34,6 +38,7 @@ interface Order {
 
 /** A decrement, of which `amount` is neither sold nor given back. */
 interface Reservation extends Issued {
+  readonly token: string | undefined;
   readonly epoch: number;
   amount: number;
 }
@@ -41,6 +46,7 @@ interface Reservation extends Issued {
 export class Seller {
   readonly #stock: Replica<number, PnCounterMutator, PnCounterView>;
   readonly #host: GroupHost;
+  readonly #mark: Marking;
   readonly #onIdle: () => void;
   /** In the order of the calls. */
   readonly #orders = new Set<Order>();
@@ -51,21 +57,22 @@ export class Seller {
   #collisions = 0;
 
   /** @param stock a handle that only this seller uses, and that it closes when it calls `onIdle` */
-  constructor(stock: Replica<number, PnCounterMutator, PnCounterView>, onIdle: () => void) {
+  constructor(stock: Replica<number, PnCounterMutator, PnCounterView>, mark: Marking, onIdle: () => void) {
+    this.#mark = mark;
     this.#stock = stock;
     this.#host = Replica.host(stock as Replica<unknown, unknown>);
     this.#onIdle = onIdle;
   }
 
   /** See `Replica.take`. */
-  async take(amount: number, { timeoutMs, signal }: Deadline): Promise<boolean> {
+  async take(amount: number, { timeoutMs, signal }: Deadline, token?: string): Promise<boolean> {
     let isSold = false;
     const begin = (done: (failure?: Error) => void): (() => void) => {
       const end = (verdict: boolean | Error): void => {
         isSold = verdict === true;
         done(typeof verdict === "boolean" ? undefined : verdict);
       };
-      const order = { amount, endsAt: performance.now() + timeoutMs, end };
+      const order = { token, amount, endsAt: performance.now() + timeoutMs, end };
       this.#orders.add(order);
       if (!this.#isServing) void this.#serve();
       return () => void this.#orders.delete(order);
@@ -119,8 +126,9 @@ export class Seller {
     const batch = fitting(this.#open(orders), stock.value());
     if (batch.length === 0) return;
     const [amount, epoch, began] = [sumOf(batch), this.#host.epoch, performance.now()];
-    const write = stock.mutate((counter) => counter.decrement(amount), stored(batch));
-    const reservation = { ...(this.#host.engine().latest[0] as Issued), epoch, amount };
+    const token = tokenOf(batch);
+    const write = this.#mark(token, () => stock.mutate((counter) => counter.decrement(amount), stored(batch)));
+    const reservation = { ...(this.#host.engine().latest[0] as Issued), token, epoch, amount };
     this.#reservations.add(reservation);
     await write;
     await this.#read(batch);
@@ -152,9 +160,10 @@ export class Seller {
 
   /** If this throws, the reservation stays. */
   #giveBack(reservation: Reservation, options?: MutateOptions): Promise<void> | undefined {
-    const { amount } = reservation;
+    const { token, amount } = reservation;
     const isOwed = amount > 0 && this.#holds(reservation);
-    const write = isOwed ? this.#stock.mutate((counter) => counter.increment(amount), options) : undefined;
+    const increment = (): Promise<void> => this.#stock.mutate((counter) => counter.increment(amount), options);
+    const write = isOwed ? this.#mark(token, increment) : undefined;
     reservation.amount = 0;
     this.#reservations.delete(reservation);
     return write;
@@ -196,6 +205,12 @@ export class Seller {
 function fitting(orders: readonly Order[], available: number): Order[] {
   let left = available;
   return orders.filter(({ amount }) => amount <= left && (left -= amount) >= 0);
+}
+
+/** One event serves all orders of a round, and has one author. */
+function tokenOf(orders: readonly Order[]): string | undefined {
+  const token = orders[0]?.token;
+  return orders.every((order) => order.token === token) ? token : "several buyers";
 }
 
 function sumOf(orders: readonly Order[]): number {
