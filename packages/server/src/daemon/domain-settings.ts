@@ -16,6 +16,7 @@ export interface DomainSettings {
   /** Seconds, false for off. */
   readonly snapshotInterval?: number | false;
   readonly expireAfterMs?: number;
+  readonly historyMs?: number;
   readonly inMemory?: boolean;
   /** Seconds, false for off. */
   readonly autoSave?: number | false;
@@ -38,6 +39,7 @@ export const DOMAIN_SETTINGS: ReadonlyMap<string, SettingSpec> = new Map<DomainS
   ["roster", { kind: "members" }],
   ["fresh", { kind: "flag" }],
   ["expireAfterMs", { kind: "count" }],
+  ["historyMs", { kind: "milliseconds" }],
 ]);
 
 /** One given setting of a domain. */

@@ -30,6 +30,7 @@ export interface FleetOptions extends Pick<
 const NO_PEERS = "its servers share a database, and have no peers";
 const ONE_STORAGE = "all groups are stored in its database";
 const COMMITTED = "a write is acknowledged and published only after its commit in the database";
+const NO_HISTORY = "it keeps no history";
 const OWN_BACKUPS = 'back up the database, or run "coppice export --fleet"';
 
 const REFUSED: { readonly [Name in SettingName]?: string } = {
@@ -53,6 +54,7 @@ const REFUSED: { readonly [Name in SettingName]?: string } = {
   ephemeral: "its servers can come and go without it",
   storage: ONE_STORAGE,
   fresh: ONE_STORAGE,
+  historyMs: NO_HISTORY,
   backupTo: OWN_BACKUPS,
   backupInterval: OWN_BACKUPS,
   backupKeep: OWN_BACKUPS,
@@ -66,6 +68,7 @@ const REFUSED_OF_DOMAINS: { readonly [Name in keyof DomainSettings]?: string } =
   autoSave: ONE_STORAGE,
   interest: "every server serves every group",
   roster: NO_PEERS,
+  historyMs: NO_HISTORY,
 };
 
 /** Throws `INVALID_OPTIONS`, which names every refused setting with its reason. */

@@ -44,12 +44,13 @@ export function limitsOf({ idleBytesMax, groupsMax, newActorsMax, access }: Limi
 
 export function policiesOf(domains: ReadonlyMap<string, DomainSettings>): Record<string, DomainPolicy> {
   const policies = [...domains].map(
-    ([name, { durability, publish, snapshotInterval, expireAfterMs }]): [string, DomainPolicy] => [
+    ([name, { durability, publish, snapshotInterval, expireAfterMs, historyMs }]): [string, DomainPolicy] => [
       name,
       {
         ...(durability === undefined ? {} : { durability }),
         ...(publish === undefined ? {} : { publish }),
         ...(expireAfterMs === undefined ? {} : { expireAfterMs }),
+        ...(historyMs === undefined ? {} : { historyMs }),
         ...(snapshotInterval === undefined
           ? {}
           : { snapshotIntervalMs: snapshotInterval === false ? false : snapshotInterval * 1000 }),

@@ -6,6 +6,7 @@ export type SettingKind =
   | "text"
   | "directory"
   | "count"
+  | "milliseconds"
   | "list"
   | "textOrList"
   | "assignments"
@@ -54,6 +55,7 @@ const READERS: { readonly [Kind in SettingKind]: Reader } = {
     const count = typeof given === "string" && /^\d+$/.test(given) ? Number(given) : given;
     return typeof count === "number" && Number.isSafeInteger(count) && count > 0 ? count : undefined;
   },
+  milliseconds: (given, spec) => (given === 0 || given === "0" ? 0 : READERS.count(given, spec)),
   list: (given) => (isTextList(given) ? given : undefined),
   // For a setting that takes a string or a list, and is shown as one string.
   textOrList: (given, spec) => {
@@ -104,6 +106,7 @@ const WANTED: { readonly [Kind in SettingKind]: (spec: SettingSpec) => string } 
   text: () => "a text",
   directory: () => 'a directory (a storage such as "level:/var/data" is chosen by --storage)',
   count: () => "a positive integer",
+  milliseconds: () => "a whole number of milliseconds, or 0 for none",
   list: () => "a list of strings",
   textOrList: () => "a string or a list of strings",
   assignments: () => "an object, or a list of NAME=VALUE",

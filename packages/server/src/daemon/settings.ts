@@ -66,6 +66,7 @@ export interface Settings extends AccessSettings, BackupSettings, HttpSettings {
   readonly durability?: "snapshot" | "log" | "sync";
   /** Seconds, false for off. */
   readonly snapshotInterval: number | false;
+  readonly historyMs?: number;
   readonly syncInterval: number;
   readonly idleGrace: number;
   readonly idleBytesMax?: number;
@@ -231,6 +232,12 @@ export const SETTINGS: readonly Setting[] = [
     option: "--snapshot-interval <seconds>",
     description: 'how often to snapshot what has changed, or "off"',
     fallback: 60,
+  },
+  {
+    name: "historyMs",
+    kind: "milliseconds",
+    option: "--history-ms <ms>",
+    description: "how long replaced and deleted content is kept for history and revert, or 0; default: seven days",
   },
   {
     name: "syncInterval",

@@ -47,6 +47,7 @@ export async function daemonOptions(settings: Settings, adminToken?: string): Pr
     ephemeral: settings.ephemeral,
     durability: settings.durability,
     snapshotIntervalMs: snapshotInterval === false ? false : snapshotInterval * 1000,
+    historyMs: settings.historyMs,
     syncIntervalMs: settings.syncInterval * 1000,
     idleGraceMs: settings.idleGrace * 1000,
     idleBytesMax: settings.idleBytesMax,
