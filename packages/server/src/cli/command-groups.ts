@@ -17,6 +17,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     "bench",
   ],
   "Cluster and access:": ["members", "invite", "peers", "connect", "disconnect", "verify", "token", "network-key"],
+  "Undo mistakes:": ["history", "revert"],
   "Back up and repair:": ["backups", "backup", "restore", "export", "import", "check", "repair", "migrate"],
 };
 const OTHER = "Other:";

@@ -70,6 +70,7 @@ const CODES: ReadonlyMap<string, number> = new Map([
   ["LOCKED", EXIT.conflict],
   ["NO_MEMBERSHIP", EXIT.conflict],
   ["PRECONDITION_FAILED", EXIT.conflict],
+  ["REVERT_REFUSED", EXIT.conflict],
   ["TYPE_CONFLICT", EXIT.conflict],
   ["APPLIED_NOT_DURABLE", EXIT.unacknowledged],
   ["BACKUP_FAILED", EXIT.unavailable],

@@ -58,7 +58,7 @@ test.each([
   [["get", "a//b"], "not a group id"],
   [
     ["restore", "x", "--data", "y", "--at", "yesterday"],
-    "such as 2026-01-31T12:00:00Z, or a relative time: -90m, -1h, -2d",
+    "such as 2026-01-31T12:00:00Z, or a relative time: 90m, 1h, 2d",
   ],
   [["restore", "x", "--data", "y", "--at", "2026-01-31 12:00"], "a time with its zone"],
 ])("refuses %j", async (args, message) => {

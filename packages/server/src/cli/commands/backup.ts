@@ -1,9 +1,11 @@
 /** Backups of whole nodes, and going back to how things were. */
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Command, Option } from "commander";
 import type { RestoreOptions as PlanOptions, RestoreStep } from "@coppice/replication";
 import { formatGroupId } from "@coppice/storage/basics";
 import { isInBucket, readBackupFile } from "../../daemon/backups/location.ts";
 import { type CliContext, groupPrefix, withConnection } from "../context.ts";
+import { CliError, EXIT } from "../failure.ts";
+import { type TimeOption, TIME_HELP, parseTime } from "../time-option.ts";
 import { type ExportOptions, exportTo, readableSize } from "../export-file.ts";
 import { interruptible } from "../interrupt.ts";
 import { counted, tally } from "../../amounts.ts";
@@ -20,11 +22,12 @@ import {
   withWarnings,
 } from "./storage.ts";
 import { jsonLine } from "../../printable.ts";
+import { timeText } from "../../times.ts";
 import { parseGroupPrefix } from "../../group-prefix.ts";
 
 interface RestoreOptions extends OfflineOptions {
   readonly prefix?: string;
-  readonly at?: number;
+  readonly at?: TimeOption;
   readonly dryRun?: true;
   readonly overwrite?: true;
   readonly renew?: true;
@@ -44,13 +47,6 @@ interface Restoring {
   readonly signal: AbortSignal;
 }
 
-const UNITS_MS: ReadonlyMap<string, number> = new Map([
-  ["s", 1000],
-  ["m", 60_000],
-  ["h", 3_600_000],
-  ["d", 86_400_000],
-]);
-
 export function backupCommands(program: Command, context: CliContext): void {
   backupCommand(program, context);
   restoreCommand(program, context);
@@ -61,7 +57,7 @@ function backupCommand(program: Command, { streams }: CliContext): void {
     .command("backup")
     .summary("write a backup with recent history")
     .description(
-      "Writes the groups of a running node or a data directory to a file, with the history in their journals. " +
+      "Writes the groups of a running node or a data directory to a file, with their recent history. " +
         "`restore --at` can return to any time in that history.",
     )
     .argument("<file>", "the file to write, or - for standard output")
@@ -79,11 +75,11 @@ function restoreCommand(program: Command, { streams }: CliContext): void {
     .description(
       "Writes the groups of a backup into a new or existing data directory whose node is stopped. With --at, " +
         "each group is restored as of that time and starts a new epoch, so peers drop their later writes. Fails " +
-        "if the journal in the backup does not go back that far. --dry-run lists the earliest time for each " +
+        "if the history in the backup does not go back that far. --dry-run lists the earliest time for each " +
         "group.",
     )
     .argument("<file>", "a file from `coppice backup`, or a scheduled backup, also in s3://")
-    .option("--at <time>", "such as 2026-01-31T12:00:00Z, or -90m, -1h, -2d relative to now", parseTime)
+    .option("--at <time>", TIME_HELP, parseTime)
     .option("--dry-run", "only print what would be restored")
     .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupPrefix)
     .option("--overwrite", "replace groups that exist with other content")
@@ -91,7 +87,7 @@ function restoreCommand(program: Command, { streams }: CliContext): void {
     .option("--fresh", FRESH_HELP)
     .option("--renew", `${RENEW_HELP}; --at implies it`)
     .addOption(new Option("--empty-newer", EMPTY_NEWER_HELP).conflicts("skipUnreachable"))
-    .option("--skip-unreachable", "skip groups whose journal does not go back that far")
+    .option("--skip-unreachable", "skip groups whose history does not go back that far")
     .addHelpText(
       "after",
       "\nExamples:\n  $ coppice restore monday.coppice --data ./b\n" +
@@ -109,31 +105,24 @@ function restoreCommand(program: Command, { streams }: CliContext): void {
 }
 
 async function restore({ streams, file, options, progress, size, signal }: Restoring): Promise<void> {
-  const {
-    data,
-    at,
-    overwrite = false,
-    skipExisting = false,
-    skipUnreachable = false,
-    emptyNewer = false,
-    json,
-  } = options;
-  const selection = selectionOf(options);
+  const { data, overwrite = false, skipExisting = false, skipUnreachable = false, emptyNewer = false, json } = options;
+  const [selection, at] = [selectionOf(options), options.at?.ms];
   const { restoreAt } = await import("@coppice/replication");
   let left: Record<string, number> = {};
   if (at !== undefined) {
     // Before anything is written.
-    const { absent, unreachable, deleted } = await planned(
+    const { state, absent, unreachable, deleted } = await planned(
       told(readBackupFile(file, signal), progress, size),
       { ...selection, at },
       signal,
     );
+    if (deleted > 0 && state + absent + unreachable === 0) throw onlyDeleted(options, at);
     if (absent > 0 && !emptyNewer) {
       const remedy = "If they are partitions of a table, run the restore with --prefix and --empty-newer";
       streams.err(`warning: groups that did not exist at that time are left as they are (${absent}). ${remedy}.\n`);
     }
     if (deleted > 0)
-      streams.err(`warning: deleted groups are not restored (${deleted}). Use a backup from before their deletion.\n`);
+      streams.err(`warning: deleted groups are not restored (${deleted}). To bring them back, ${UNDELETE}.\n`);
     left = { "not there yet": emptyNewer ? 0 : absent, "out of reach": unreachable };
     if (unreachable > 0 && !skipUnreachable) {
       // Fails at the first of them.
@@ -155,6 +144,14 @@ async function restore({ streams, file, options, progress, size, signal }: Resto
   streams.out(json === true ? jsonLine(report) : `${counted(groups, "group")}: ${tally(counts)}\n`);
 }
 
+const UNDELETE = 'run "coppice revert" on a running node, or use a backup from before the deletion';
+
+function onlyDeleted({ prefix }: RestoreOptions, at: number): CliError {
+  const groups = prefix === undefined ? "every group" : `every group with the prefix ${prefix}`;
+  const cause = `${groups} was deleted before this backup was made, so the file lacks its content of ${timeText(at)}`;
+  return new CliError(EXIT.conflict, "GROUP_DELETED", `${cause}; ${UNDELETE}`);
+}
+
 const NONE = { state: 0, absent: 0, unreachable: 0, deleted: 0 };
 
 /** Counts the groups of a backup by what they were at that time. */
@@ -173,7 +170,7 @@ async function planned(
 }
 
 async function tellPlan({ streams, file, options, progress, size, signal }: Restoring): Promise<void> {
-  const at = options.at ?? Date.now();
+  const at = options.at?.ms ?? Date.now();
   const counts = { ...NONE };
   const rows: string[][] = [];
   const names = options.emptyNewer === true ? { ...WORDS, absent: "emptied" } : WORDS;
@@ -220,16 +217,4 @@ async function* told(chunks: AsyncIterable<Uint8Array>, progress: Progress, size
     progress.tell(bytes, size);
     yield chunk;
   }
-}
-
-/** Unix milliseconds: of a time of day with its zone, or of so long ago. */
-function parseTime(text: string): number {
-  const [, amount, unit = ""] = /^-(\d+)([smhd])$/.exec(text) ?? [];
-  if (amount !== undefined) return Date.now() - Number(amount) * (UNITS_MS.get(unit) ?? 0);
-  // Without a zone, a time would mean another moment on another machine.
-  const time = /^\d{4}-\d{2}-\d{2}T.*(Z|[+-]\d{2}:\d{2})$/.test(text) ? Date.parse(text) : Number.NaN;
-  if (!Number.isNaN(time)) return time;
-  throw new InvalidArgumentError(
-    "It must be a time with its zone, such as 2026-01-31T12:00:00Z, or a relative time: -90m, -1h, -2d.",
-  );
 }

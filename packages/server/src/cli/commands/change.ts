@@ -17,6 +17,7 @@ import { CliError, EXIT } from "../failure.ts";
 import { type Streams, display } from "../output.ts";
 import { parseExactJson } from "@coppice/crdt/exact-json";
 import { jsonLine, printable } from "../../printable.ts";
+import { deleteCommand } from "./delete.ts";
 import { takeCommand } from "./take.ts";
 
 type Ack = "memory" | "log" | "sync" | { readonly replicas: number | "majority" | "all" };
@@ -158,19 +159,6 @@ function doCommand(program: Command, { streams }: CliContext): void {
         streams.err(`${actor}  ${printable(name || (member ?? "no known member"))} (${state})\n`);
     },
   );
-}
-
-function deleteCommand(program: Command, _context: CliContext): void {
-  const command = program
-    .command("delete")
-    .summary("delete a group, here and on every peer")
-    .description("Permanently deletes a group on all nodes, including those that are offline.")
-    .argument("<id>", "the group", groupId)
-    .addHelpText("after", "\nExample:\n  $ coppice delete counter/views --data ./a");
-  withConnection(command).action(async (id: string, options: ClientOptions) => {
-    const client = await connect(options);
-    await aboutGroup(client, id, () => client.request("DELETE", groupPath(id)));
-  });
 }
 
 function withAck(command: Command): Command {
