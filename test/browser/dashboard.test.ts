@@ -141,6 +141,62 @@ describe.skipIf(executable === undefined)(name, () => {
     },
   );
 
+  it("with an admin token, undoes changes after a dry run, and shows a refusal", async () => {
+    const { daemon, url, token } = await node();
+    const type = async (line: string): Promise<string> =>
+      (await coppice([...line.split(" "), "--data", daemon.data])).out;
+    for (const line of [
+      "set flags/shop <b>a</b> 1",
+      "set flags/shop sale 2",
+      "do flags/shop clear",
+      "set old 7",
+      "delete old",
+    ])
+      await type(line);
+    await increment(url, token, "views");
+    const problems: string[] = [];
+    const page = await newPage(problems);
+    let listings = 0;
+    page.on("request", (request) => (listings += Number(request.url().includes("/history/changes"))));
+    await page.goto((await type("dashboard")).trim());
+    await page.getByRole("link", { name: "History" }).click();
+    const unlock = async (text: string): Promise<void> => {
+      await page.fill("#admin-token", text);
+      await page.keyboard.press("Enter");
+    };
+    await unlock(await readFile(`${daemon.data}/token.read`, "utf8").then((text) => text.trim()));
+    await page.waitForSelector('.history .error:has-text("admin")');
+    await unlock(token);
+    const choose = (row: string, action: string): Promise<void> =>
+      page.locator(".history tbody tr", { hasText: row }).first().getByRole("button", { name: action }).click();
+    const inDialog = (action: string) => page.locator("dialog").getByRole("button", { name: action });
+
+    await choose("views", "Go back");
+    await page.waitForSelector('dialog .error:has-text("cannot be lowered")');
+    expect([await inDialog("Go back").isDisabled(), listings]).toEqual([true, 2]);
+    await inDialog("Cancel").click();
+    await choose("flags/shop", "Undo");
+    await page.waitForSelector('dialog:has-text("Written back: <b>a</b>, sale")');
+    expect(await type("get flags/shop")).toBe("{}\n");
+    await inDialog("Undo").click();
+    await page.waitForSelector('dialog:has-text("Done.")');
+    expect(await type("get flags/shop sale")).toBe("2\n");
+    await inDialog("Close").click();
+
+    await page.setViewportSize({ width: 360, height: 740 });
+    await page.getByRole("link", { name: "old" }).first().click();
+    await page.waitForSelector('.title .state:has-text("was deleted")');
+    await choose("deleted", "Undo");
+    await inDialog("Undo").click();
+    await inDialog("Close").click();
+    await page.waitForSelector('.json:text-is("7")');
+    expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
+    expect(await page.evaluate("localStorage.length + sessionStorage.length")).toBe(0);
+    await page.reload();
+    await page.waitForSelector("#admin-token");
+    expect([await page.locator("main b").count(), problems.filter((text) => !/403|410/.test(text))]).toEqual([0, []]);
+  });
+
   it("mounted on a program's server, shows rows and refused writes as text", { tags: "deep" }, async () => {
     const schema = unchecked<{ project: string; id: string | number; title: string; done?: boolean }>();
     const cards = defineTable({ name: "cards", key: ["project", "id"], partitionBy: "project", schema });

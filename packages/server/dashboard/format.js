@@ -28,6 +28,11 @@ export function ago(time, now = Date.now()) {
   return `${span(seconds)} ago`;
 }
 
+/** A date and time in the browser's zone. */
+export function moment(time) {
+  return new Date(time).toLocaleString();
+}
+
 export function span(seconds) {
   if (seconds < 90) return `${Math.round(seconds)} s`;
   if (seconds < 5400) return `${Math.round(seconds / 60)} min`;

@@ -1,6 +1,7 @@
 import { applyChanges } from "./apply-changes.js";
 import { h, setText } from "./dom.js";
 import { ago, bytes, count, ends, plain, span } from "./format.js";
+import { historyCard } from "./history.js";
 import { peerName } from "./members.js";
 import { rowTable } from "./rows.js";
 import { readValue, valueText } from "./values.js";
@@ -41,6 +42,7 @@ export function groupPage(app, id) {
   const facts = h("dl", { class: "facts" });
   const vector = h("div", {});
   const members = h("div", {});
+  const history = historyCard(id, watchAgain);
   const element = h(
     "div",
     { class: "page" },
@@ -63,10 +65,11 @@ export function groupPage(app, id) {
         h("details", { class: "card" }, h("summary", {}, "Version vector"), vector),
       ),
     ),
+    history.element,
   );
   const cards = element.querySelector(".details");
   // Until there is something to show in them: the group may not exist.
-  cards.hidden = true;
+  cards.hidden = history.element.hidden = true;
   const setLive = (kind, text) => {
     live.dataset.kind = kind;
     setText(live, text);
@@ -82,6 +85,7 @@ export function groupPage(app, id) {
       const details = await app.get(`v1/dashboard/groups/${encodeURIComponent(id)}`);
       if (isClosed) return;
       cards.hidden = false;
+      showHistory();
       stream ??= watchValue(
         path,
         (known) => value.show(known, details.group.type),
@@ -94,7 +98,20 @@ export function groupPage(app, id) {
       members.replaceChildren(memberList(details.members, app.overview));
     } catch (error) {
       setLive("bad", error.message);
+      if (error.code === "GROUP_DELETED") showHistory();
     }
+  }
+
+  function showHistory() {
+    history.element.hidden = app.overview?.hasHistory !== true;
+    if (!history.element.hidden) history.open();
+  }
+
+  /** The watch has ended if the group was deleted. */
+  function watchAgain() {
+    stream?.close();
+    stream = undefined;
+    void loadSoon();
   }
 
   void loadSoon();

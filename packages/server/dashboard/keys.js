@@ -1,4 +1,7 @@
 // The keys of a table's rows. `ordered-text.ts` of the collections defines how they are stored.
+import { count, ends, plain } from "./format.js";
+
+const KEYS_SHOWN = 8;
 
 /** The last part is not escaped, so without the table's definition a `\0` in it cannot be told from the end of a part. */
 export function keyParts(stored) {
@@ -9,6 +12,12 @@ export function keyParts(stored) {
 export function keyText(stored) {
   const texts = keyParts(stored).map((part) => JSON.stringify(part));
   return texts.length === 1 ? texts[0] : `[${texts.join(", ")}]`;
+}
+
+/** The first of `total` keys or paths of any group. Only those of a table have control characters. */
+export function someKeys(keys, total) {
+  const shown = keys.slice(0, KEYS_SHOWN).map((key) => ends(/\p{Cc}/u.test(key) ? keyText(key) : key, 40, 10));
+  return plain(shown.join(", ")) + (total > shown.length ? ` and ${count(total - shown.length)} more` : "");
 }
 
 function keyPart(text, isLast) {

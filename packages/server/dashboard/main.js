@@ -1,7 +1,9 @@
+import { forgetAdmin } from "./admin.js";
 import { stateOf } from "./conditions.js";
 import { h, setText } from "./dom.js";
 import { ends, plain, span } from "./format.js";
 import { groupPage } from "./group.js";
+import { historyPage } from "./history.js";
 import { isAlone } from "./members.js";
 import { overviewPage } from "./overview.js";
 import { refusalsPage } from "./refusals.js";
@@ -10,6 +12,7 @@ import { openLink, signInPage, signOut } from "./sign-in.js";
 const main = document.querySelector("#main");
 const node = document.querySelector("#node");
 const state = document.querySelector("#state");
+const historyLink = document.querySelector("#history-link");
 const signOutButton = document.querySelector("#sign-out");
 
 /** What every page gets: requests, and the overviews as they come. */
@@ -19,7 +22,7 @@ const app = {
     const response = await fetch(path, { headers: { accept: "application/json" } });
     const body = await response.json();
     if (response.status === 401) showSignIn();
-    if (!response.ok) throw new Error(body.detail ?? response.statusText);
+    if (!response.ok) throw Object.assign(new Error(body.detail ?? response.statusText), { code: body.code });
     return body;
   },
   /** The last overview, and who wants the next ones. */
@@ -43,6 +46,7 @@ function show(next, title) {
 function route() {
   const group = groupOf(location.hash);
   if (location.hash === "#/refusals") show(refusalsPage(app), "Refused writes");
+  else if (location.hash === "#/history") show(historyPage(), "History");
   else if (group === undefined) show(overviewPage(app));
   else {
     show(groupPage(app, group), plain(group));
@@ -67,6 +71,7 @@ function listen() {
     const overview = JSON.parse(data);
     app.overview = overview;
     showNode(overview);
+    historyLink.hidden = !overview.hasHistory;
     main.classList.toggle("alone", isAlone(overview));
     page?.update?.(overview);
   });
@@ -96,10 +101,11 @@ function showSignIn(reason) {
   stream?.close();
   stream = undefined;
   app.overview = undefined;
+  forgetAdmin();
   node.replaceChildren();
   state.dataset.kind = "";
   setText(state, "");
-  signOutButton.hidden = true;
+  signOutButton.hidden = historyLink.hidden = true;
   show(signInPage(start, reason), "Sign in");
 }
 

@@ -1,5 +1,5 @@
 import { h, setText } from "./dom.js";
-import { count, plain } from "./format.js";
+import { count, moment, plain } from "./format.js";
 import { keyText } from "./keys.js";
 
 const COLUMNS = ["Time", "User", "Group", "Key", "Reason"];
@@ -79,7 +79,7 @@ function entryText(entry) {
 
 function row({ at, user, group, entry, reason, count: attempts }) {
   const text = (label, content) => h("td", { class: "text", "data-label": label }, content);
-  const time = h("time", { title: new Date(at).toISOString() }, new Date(at).toLocaleString());
+  const time = h("time", { title: new Date(at).toISOString() }, moment(at));
   return h(
     "tr",
     {},

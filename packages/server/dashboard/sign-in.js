@@ -76,7 +76,7 @@ export function signInPage(done, reason) {
       h("code", {}, "coppice dashboard"),
       " for a link. Tokens are in the node’s data directory; ",
       h("code", {}, "coppice token create"),
-      " creates a read-only token. If a program has mounted the dashboard, it has set the token. The dashboard changes nothing.",
+      " creates a read-only token. If a program has mounted the dashboard, it has set the token. A session only reads.",
     ),
   );
   queueMicrotask(() => input.focus());

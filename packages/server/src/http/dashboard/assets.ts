@@ -33,6 +33,9 @@ const FILES: readonly (readonly [path: string, file: string, type: keyof typeof 
     "values",
     "refusals",
     "sign-in",
+    "admin",
+    "history",
+    "revert",
   ].map((name) => [`/dashboard/${name}.js`, `${name}.js`, "js"] as const),
 ];
 

@@ -15,6 +15,8 @@ export interface Overview extends Sums, MembersBody, UsersOverview {
   readonly peerId: string;
   /** The id of the node's fleet; the figures are then those of this server alone. */
   readonly fleet?: string;
+  /** Whether an admin token can list changes here. */
+  readonly hasHistory: boolean;
   readonly startedAt: string;
   readonly now: string;
   readonly addresses: readonly string[];
@@ -42,15 +44,17 @@ export class OverviewFeed {
   readonly #internals: NodeInternals;
   readonly #counts: GroupCounts;
   readonly #notices: NoticeLog;
+  readonly #hasHistory: boolean;
   readonly #startedAt = new Date().toISOString();
   readonly #listeners = new Set<(json: string) => void>();
   #rates: number[] = [];
   #last: { readonly events: number; readonly atMs: number } | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(context: RouteContext, counts: GroupCounts, notices: NoticeLog) {
+  constructor(context: RouteContext, counts: GroupCounts, notices: NoticeLog, servesHistory: boolean) {
     this.#context = context;
     this.#internals = new NodeInternals(context.node);
+    this.#hasHistory = servesHistory && this.#internals.history !== undefined;
     this.#counts = counts;
     this.#notices = notices;
   }
@@ -103,6 +107,7 @@ export class OverviewFeed {
       version: VERSION,
       peerId: node.id,
       ...(fleet && { fleet: fleet.id }),
+      hasHistory: this.#hasHistory,
       startedAt: this.#startedAt,
       now: new Date().toISOString(),
       addresses: node.addresses(),

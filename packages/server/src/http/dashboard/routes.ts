@@ -150,7 +150,9 @@ export function dashboardRoutes(
     ({ params }) => details(context, params.id),
   );
   refusalRoutes(app, context);
-  streamRoutes(app, context, new OverviewFeed(context, counts, notices));
+  // A program that mounts the dashboard has no admin token, and does not add that route.
+  const servesHistory = app.hasRoute({ method: "GET", url: "/v1/history/changes" });
+  streamRoutes(app, context, new OverviewFeed(context, counts, notices, servesHistory));
 }
 
 function refusalRoutes(app: FastifyInstance, { userWrites }: RouteContext): void {
