@@ -9,6 +9,7 @@ import { listGroups, untilEqual } from "./comparison.ts";
 import { HANG_MS, isDraining, request } from "./endpoint.ts";
 import type { Contents, Ledger, Loss, Write } from "./ledger.ts";
 import type { Machine } from "./machine.ts";
+import { revertMistake } from "./revert-mistake.ts";
 import { Transcript } from "./transcript.ts";
 import type { Writer } from "./writer.ts";
 
@@ -45,7 +46,8 @@ export const PROCEDURES: readonly Procedure[] = [
   { section: "Nodes differ", perform: createWithTwoTypes },
   { section: "A certificate expires" },
   { section: "Backups fail", perform: blockBackups },
-  { section: "Wrong data was written", perform: undoMistake },
+  { section: "Wrong data was written", variant: "revert", perform: revertMistake },
+  { section: "Wrong data was written", variant: "restore", perform: restoreBeforeMistake },
   // It can leave writes that are dated in the future, which would blur the time of the restore above.
   { section: "A clock is wrong", perform: shiftClock },
   { section: "Upgrading or restarting" },
@@ -137,12 +139,14 @@ async function blockBackups({ oslo, page }: Scene): Promise<void> {
   await oslo.run("rm /var/lib/coppice-backups");
 }
 
-async function undoMistake({ oslo, berlin, writer, page }: Scene): Promise<Loss> {
+async function restoreBeforeMistake({ oslo, berlin, writer, page }: Scene): Promise<Loss> {
   const time = Date.now();
   oslo.variables["TIME"] = new Date(time).toISOString();
   await writer.progress();
   await berlin.run("coppice add orders/count 1000 --ack 1");
-  await page.typeThrough("coppice backup");
+  oslo.variables["FILE"] = oslo.local("/var/lib/coppice-backups/mistake.coppice");
+  await oslo.run('coppice backup "$FILE" --prefix orders/');
+  page.skipThrough("get flags/beta");
   // A group that only berlin knows is not restored.
   const known = await listGroups(oslo.endpoint, "epoch");
   await page.typeThrough("coppice restore");
