@@ -77,7 +77,11 @@ function eraseCommand(parent: Command, { streams }: CliContext): void {
       throw misuse("pass either a group or --prefix, or --all to erase the history of all groups");
     const path = `/v1/history?${new URLSearchParams(selection ?? { all: "true" }).toString()}`;
     const client = await connect(options);
+    // A mistyped id is erased too, because another member may have it. A failed listing must not prevent the erasure.
+    const listed = selection && (await listChanges(client, selection, 1).catch(() => undefined));
     tellErasure(streams, options, await client.work<ErasureBody>(path, undefined, () => {}, "DELETE"));
+    if (listed?.changes.length === 0)
+      streams.err(`warning: this member had no changes of ${printable(id ?? options.prefix ?? "")}; check the id\n`);
   });
 }
 

@@ -1,12 +1,15 @@
 // @module-tag deep
 import { builtinTypes, lwwMap } from "@coppice/crdt";
+import { Random } from "@coppice/crdt/testing";
 import { yjsDoc } from "@coppice/crdt/yjs";
 import { createMemoryNetwork } from "@coppice/replication";
+import { memoryFleet } from "@coppice/storage/fleet";
 import { expect, test } from "vitest";
 import * as Y from "yjs";
+import { seeds } from "../../../../../scripts/seeds.mjs";
 import { createHttpClient } from "../../http-client/index.ts";
 import type { ChangePageBody, RevertBody } from "../api.ts";
-import { TOKEN } from "../gateway.test-support.ts";
+import { TOKEN, serve } from "../gateway.test-support.ts";
 import { moment, serveHistory } from "./history.test-support.ts";
 
 const TIME = "2026-01-31T12:00:00Z";
@@ -183,4 +186,49 @@ test("every kind of write names its token or user, and the program's own names n
   const body = Buffer.from(Y.encodeStateAsUpdate(doc));
   await fetch(`${gateway.url}/v1/groups/doc/document?type=yjs`, { method: "POST", headers, body });
   expect(await authors("doc")).toEqual(["deploy"]);
+});
+
+test.for(seeds(3))("concurrent writes are listed under their own authors, seed %i", async (seed) => {
+  const { node, call, changes, tokens } = await serveHistory({ access });
+  const random = new Random(seed);
+  const secrets = new Map([["ann", "ann"]]);
+  for (const label of ["x", "y"]) secrets.set(label, (await tokens.create({ scope: "write", label })).text);
+  const write = async (name: string, key: string, author: string, isBatch: boolean): Promise<unknown> => {
+    const [token, body] = [secrets.get(author), { type: "lwwmap", operations: [{ op: "set", args: [key, 1] }] }];
+    if (token === undefined)
+      return (await node.open(["flags", name], lwwMap<number>())).mutate((map) => map.set(key, 1));
+    if (isBatch)
+      return call("POST", "/v1/batch", { token, body: { requests: [{ group: `flags/${name}`, write: body }] } });
+    return call("POST", `/v1/groups/flags%2F${name}/operations`, { token, body });
+  };
+  const [expected, pending] = [{} as Record<string, string>, [] as Promise<unknown>[]];
+  // A change lists at most 20 keys, so no group gets more.
+  for (let step = 0; step < 40; step++) {
+    const author = (expected[`k${step}`] = random.pick([...secrets.keys(), "program"]));
+    pending.push(write(step % 2 === 0 ? "a" : "b", `k${step}`, author, random.chance(0.3)));
+    if (random.chance(0.3)) await Promise.all(pending);
+    if (random.chance(0.1)) await node.snapshot();
+  }
+  await Promise.all(pending);
+  const listed = (await changes()).flatMap(({ keys, token, user }) =>
+    keys.map((key) => [key, token ?? user ?? "program"]),
+  );
+  expect(Object.fromEntries(listed)).toEqual(expected);
+});
+
+test("a fleet says that it has no history, and deletes with erase", async () => {
+  const { node, call } = await serve({}, { fleet: memoryFleet().journal() });
+  await (await node.open("n", lwwMap<number>())).mutate((map) => map.set("k", 1));
+  for (const answer of [
+    await call("GET", "/v1/history/changes"),
+    await call("GET", `/v1/history/value?group=n&at=${TIME}`),
+    await call("POST", REVERT, { body: { group: "n", from: TIME } }),
+    await call("DELETE", "/v1/history?all=true"),
+  ])
+    expect(answer).toMatchObject({
+      status: 404,
+      body: { detail: expect.stringContaining("a fleet keeps no history") },
+    });
+  expect(await call("DELETE", "/v1/groups/n?erase=true")).toMatchObject({ status: 200, body: { pending: [] } });
+  expect(await call("GET", "/v1/groups/n")).toMatchObject({ status: 410 });
 });
