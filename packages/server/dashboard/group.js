@@ -65,11 +65,10 @@ export function groupPage(app, id) {
         h("details", { class: "card" }, h("summary", {}, "Version vector"), vector),
       ),
     ),
-    history.element,
   );
   const cards = element.querySelector(".details");
   // Until there is something to show in them: the group may not exist.
-  cards.hidden = history.element.hidden = true;
+  cards.hidden = true;
   const setLive = (kind, text) => {
     live.dataset.kind = kind;
     setText(live, text);
@@ -103,8 +102,9 @@ export function groupPage(app, id) {
   }
 
   function showHistory() {
-    history.element.hidden = app.overview?.hasHistory !== true;
-    if (!history.element.hidden) history.open();
+    if (app.overview?.hasHistory !== true || element.contains(history.element)) return;
+    element.append(history.element);
+    history.open();
   }
 
   /** The watch has ended if the group was deleted. */

@@ -67,7 +67,7 @@ export function historyCard(group, onReverted = () => {}) {
     );
   }
 
-  return { element, open: () => void (latest === 0 && load()) };
+  return { element, open: () => void load() };
 }
 
 function changeTable(body) {
