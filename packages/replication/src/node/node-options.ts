@@ -415,7 +415,9 @@ function checkPolicy(place: string, own: DomainPolicy, fallback: ResolvedPolicy)
   const { expireAfterMs = fallback.expireAfterMs ?? false } = own;
   if (expireAfterMs !== false && !(Number.isFinite(expireAfterMs) && expireAfterMs >= 1))
     throw invalid(`${place}expireAfterMs must be a positive number of milliseconds, or false`);
-  const { historyMs = fallback.historyMs } = own;
+  // An expired key is meant to be gone, so a wider setting does not keep it.
+  const beginsExpiry = expireAfterMs !== false && fallback.expireAfterMs === undefined;
+  const { historyMs = beginsExpiry ? undefined : fallback.historyMs } = own;
   if (historyMs !== undefined && !(Number.isFinite(historyMs) && historyMs >= 0))
     throw invalid(`${place}historyMs must be a number of milliseconds, or 0 for no history`);
   return { durability, publish, snapshotIntervalMs: intervalMs, expireAfterMs: expireAfterMs || undefined, historyMs };

@@ -212,6 +212,8 @@ export interface GroupContents {
 export interface MomentOptions {
   readonly prefix?: GroupId;
   readonly history?: boolean;
+  /** @internal Limits `history` to the two snapshots and their journal, and leaves out the chapters before them. */
+  readonly withoutChapters?: boolean;
   readonly signal?: AbortSignal;
 }
 

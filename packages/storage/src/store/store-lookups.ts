@@ -61,6 +61,7 @@ export class StoreLookups {
 
   /** A group with chapters may be far larger than its page was meant to be, so it ends that page. */
   async *scanMoment(options: MomentOptions): AsyncGenerator<readonly GroupContents[]> {
+    if (options.withoutChapters === true) return yield* this.moments.scan(options);
     const { engine } = this.#store;
     for await (const page of this.moments.scan(options)) {
       const candidates = page.filter(({ hasHistory, group }) => hasHistory && group.older !== undefined);

@@ -43,6 +43,8 @@ export interface ExportOptions {
   readonly resume?: ExportResume;
   /** Whether to include the older snapshots and journals, for a point-in-time restore. Default false. */
   readonly history?: boolean;
+  /** @internal See `MomentOptions`. It has no effect with `id`. */
+  readonly withoutChapters?: boolean;
   /** Called periodically with the progress. */
   readonly onProgress?: (progress: TransferProgress) => void;
   /** Aborts the call, which then rejects with `ABORTED`. */
@@ -68,7 +70,7 @@ export async function* exportWithUnstored(
   options: ExportOptions,
   unstored: readonly UnstoredGroup[],
 ): AsyncGenerator<Uint8Array> {
-  checkOptions("exportGroups", options, ["prefix", "id", "resume", "history", "onProgress", "signal"]);
+  checkOptions("exportGroups", options, ["prefix", "id", "resume", "history", "withoutChapters", "onProgress", "signal"]);
   const { resume, onProgress, signal } = options;
   let index = resume?.blocks ?? 0;
   let bytes = resume?.bytes ?? HEADER_BYTES;

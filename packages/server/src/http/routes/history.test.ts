@@ -232,3 +232,30 @@ test("a fleet says that it has no history, and deletes with erase", async () => 
   expect(await call("DELETE", "/v1/groups/n?erase=true")).toMatchObject({ status: 200, body: { pending: [] } });
   expect(await call("GET", "/v1/groups/n")).toMatchObject({ status: 410 });
 });
+
+test("a backup has the chapters only for an admin token", async () => {
+  const { node, url, write, tokens } = await serveHistory();
+  for (const value of ["first secret", "b", "c", "d"]) {
+    await write("flags/shop", ["set", "a", value]);
+    await node.snapshot();
+  }
+  const hasSecret = async (token: string): Promise<boolean> => {
+    const response = await fetch(`${url}/v1/export?history=true`, { headers: { authorization: `Bearer ${token}` } });
+    expect(response.status).toBe(200);
+    return (await response.text()).includes("first secret");
+  };
+  expect(await hasSecret(TOKEN)).toBe(true);
+  expect(await hasSecret((await tokens.create({ scope: "read" })).token)).toBe(false);
+});
+
+test("a node's historyMs does not keep the keys of a domain that expires", async () => {
+  const policies = { sessions: { expireAfterMs: 60_000 } };
+  const { node, write } = await serveHistory({ historyMs: 1e9, policies });
+  await write("sessions/ann", ["set", "a", 1]);
+  const at = new Date(await moment());
+  for (const value of [2, 3, 4]) {
+    await write("sessions/ann", ["set", "a", value]);
+    await node.snapshot();
+  }
+  await expect(node.history.read(["sessions", "ann"], { at })).rejects.toMatchObject({ code: "OUT_OF_REACH" });
+});
