@@ -120,6 +120,7 @@ const CALLS: Calls = {
   "WaitOptions verify": (odd) => node.verify("views", odd),
   "WaitOptions holders": (odd) => node.holders("views", odd),
   "WaitOptions atLeast": (odd) => views.atLeast(views.sessionToken(), odd),
+  "ForgetMemberOptions forgetMember": (odd) => node.forgetMember("gone", odd),
   "CollectOptions collect": (odd) => node.collect("views", odd),
   "SignalOptions acknowledgeLoss": (odd) => node.acknowledgeLoss(odd),
   "CaughtUpOptions caughtUp": (odd) => node.caughtUp(odd),

@@ -114,3 +114,4 @@ export type { LeaveOptions, LeaveReport } from "./roles/member/leave.ts";
 export type { CaughtUpOptions, CaughtUpProgress } from "./roles/member/caught-up.ts";
 export type { Condition, ConditionKind } from "./roles/member/condition.ts";
 export type { MemberPhase } from "./core/membership/membership.ts";
+export type { ForgetMemberOptions } from "./roles/member/node.ts";

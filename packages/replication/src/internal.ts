@@ -310,4 +310,4 @@ export { checkServer, divert, loopbackHosts } from "./transports/websocket/share
 export { writeFramed } from "./transports/websocket/write-framed.ts";
 export { STALLED_MS } from "./roles/member/drain.ts";
 export { contentRules } from "./node/replica/content-rules.ts";
-export { isStoredCopying } from "./roles/member/stored-members.ts";
+export { doubtStoredVote, isStoredCopying } from "./roles/member/stored-members.ts";

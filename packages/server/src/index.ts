@@ -159,6 +159,7 @@ export {
   type PrecheckOptions,
   type UserWrite,
   type CollectOptions,
+  type ForgetMemberOptions,
   type CollectionReport,
   createClient,
   createMemoryNetwork,

@@ -31,6 +31,7 @@ export const NODE_SECRETS = [
   "usage-5",
   "usage-6",
   "usage-7",
+  "voters",
 ] as const;
 
 /** The secret `rings` lists those of the key rings. */

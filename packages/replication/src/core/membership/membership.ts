@@ -24,6 +24,7 @@ import { KnownMembers } from "./known-members.ts";
 import { Standings, type StandingsEffects, type StoredStandings } from "./standings.ts";
 import { StatusExchange } from "./status-exchange.ts";
 import { Survey, type SurveyEnvironment } from "./survey.ts";
+import { type StoredVotes, Votes, type VotesEffects, type VotesEnvironment } from "./votes.ts";
 
 /**
  * Where a member is in its life: `new` until it has met another, `copying` during its first copy, and then `member`. One that starts
@@ -36,15 +37,14 @@ export interface StoredPhase extends StoredCopy {
   readonly phase: JoiningPhase;
 }
 
-export interface MembershipEnvironment extends SurveyEnvironment, CopyEnvironment {
-  readonly rosters: ReadonlyMap<string, readonly PeerId[]>;
+export interface MembershipEnvironment extends SurveyEnvironment, CopyEnvironment, VotesEnvironment {
   /** Whether journals are being read whose events are in no digest yet. */
   isReading(): boolean;
   /** The processes for which this storage vouches; see `Lineage`. */
   vouched(): readonly string[];
 }
 
-export interface MembershipEffects extends StandingsEffects {
+export interface MembershipEffects extends StandingsEffects, VotesEffects {
   /** With `afterGroups`, the record must not reach stable storage before the groups that this node holds now. */
   savePhase(record: StoredPhase, afterGroups: boolean): void;
   /** The member that has said that this one was removed. */
@@ -58,6 +58,7 @@ export interface MembershipEffects extends StandingsEffects {
 export interface MembershipStart {
   readonly phase: StoredPhase | undefined;
   readonly standings: StoredStandings | undefined;
+  readonly votes: StoredVotes | undefined;
   /** Whether no other member can have anything of this storage. */
   readonly wasNeverLinked: boolean;
   readonly isEphemeral: boolean;
@@ -69,6 +70,7 @@ export class Membership {
   readonly survey: Survey;
   readonly departed: DepartedPeers;
   standings: Standings | undefined;
+  votes: Votes | undefined;
   isEphemeral = false;
   /** See {@link MembershipStart}. What a member may conclude from that ends with its run. */
   wasNeverLinked = false;
@@ -101,7 +103,7 @@ export class Membership {
   }
 
   /** Call it after `known` is restored and the stored groups are listed, and before the first link. */
-  start({ phase, standings, wasNeverLinked, isEphemeral }: MembershipStart, effects: MembershipEffects): void {
+  start({ phase, standings, votes, wasNeverLinked, isEphemeral }: MembershipStart, effects: MembershipEffects): void {
     this.#effects = effects;
     this.#stored = phase;
     this.#joining = phase?.phase ?? (wasNeverLinked ? "new" : "member");
@@ -113,6 +115,7 @@ export class Membership {
     this.wasNeverLinked = wasNeverLinked && (phase === undefined || hasFoundNothing);
     this.isEphemeral = isEphemeral;
     this.standings = new Standings({ ...this.#environment, known: this.known, own: this, effects }, standings);
+    this.votes = new Votes(this.#environment, this, effects, votes);
     this.#store(effects);
   }
 
@@ -169,6 +172,15 @@ export class Membership {
     this.standings?.announce();
   }
 
+  /** Declares a member gone, on all members. Returns as `Node.forgetMember` does. */
+  forget(id: PeerId, force: boolean): boolean {
+    const { core, self } = this.#environment;
+    if (id === self || core.peers.members.has(id)) return false;
+    const wasKnown = this.standings?.forget(id) === true || this.votes?.list.voters.includes(id) === true;
+    this.votes?.remove(id, "forgotten", force);
+    return wasKnown;
+  }
+
   /** The lasting members that this node expects, and that have no link or cannot store. */
   absent(): PeerId[] {
     const { core, self, rosters } = this.#environment;
@@ -209,6 +221,8 @@ export class Membership {
     this.known.add(peer.id);
     this.departed.returned(peer);
     this.standings?.greet(peer);
+    this.votes?.quorums.greet(peer);
+    this.votes?.advance();
   }
 
   onStatus(peer: Peer, status: Status): void {
@@ -236,6 +250,7 @@ export class Membership {
     if (this.#effects === undefined) return;
     this.standings?.beat();
     this.#exchange.beat();
+    this.votes?.beat();
   }
 
   /** Takes the transitions that are due. Each tick calls it, and so may a caller that wants the latest phase. */
@@ -253,6 +268,7 @@ export class Membership {
     this.hasCaughtUp ||= this.#joining === "member" && survey.isLevel && survey.sources().length > 0;
     this.#store(this.#effects);
     this.#exchange.tellChange();
+    this.votes?.advance();
     // A source that leaves must stay until this member knows that it has all of it.
     this.standings?.confirm(
       (peer) =>

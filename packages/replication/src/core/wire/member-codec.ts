@@ -42,6 +42,7 @@ import {
   type Status,
 } from "./messages.ts";
 import { CELL_WORDS } from "./sketch.ts";
+import { readLevel, readVoters, writeLevel, writeVoters } from "./voters-codec.ts";
 
 /** Encodes one message: `byte kind, body`. */
 export function encodeAnyMessage(message: Message): Uint8Array {
@@ -102,6 +103,10 @@ function writeAny(writer: Writer, message: Message): void {
       return writeStandings(writer, message);
     case "status":
       return writeStatus(writer, message);
+    case "voters":
+      return writeVoters(writer, message);
+    case "level":
+      return writeLevel(writer, message);
     case "users":
       return writeStrings(writer, message.users);
     case "limit":
@@ -160,6 +165,10 @@ function readAny(reader: Reader, kind: string | undefined): Message | undefined 
       };
     case "status":
       return readStatus(reader);
+    case "voters":
+      return readVoters(reader);
+    case "level":
+      return readLevel(reader);
     case "select":
     case "credential":
     case "selections":

@@ -49,8 +49,11 @@
  * | 39   | standings | byte reply, byte transient, uint n, n * (string peer, uint serial, byte state, byte ephemeral, strings processes) |
  * | 40   | status    | byte question, byte phase, byte storage, uint expected, uint hops, uint members, uint n, n * (string domain, uint groups), uint n, n * string successor |
  * | 41   | deletions | string key, records (`deletion-codec.ts`): before the first message of the epoch that follows them |
- * | 42   | history   | uint id, byte reply, bytes JSON: between members (`roles/member/history/exchange.ts`)        |
+ * | 42   | voters    | byte question, byte may vote, byte level, uint stamp, uint n, n * (string peer, uint serial, byte state, byte excused), uint n, n * strings held, strings candidates |
+ * | 43   | level     | uint round, uint stamp, uint n, n * digest: hand over the groups of the buckets with other sums; n = 0: that is done |
+ * | 44   | history   | uint id, byte reply, bytes JSON: between members (`roles/member/history/exchange.ts`)        |
  *
+ * A level voter ends `ack` and the reply to `point` with `uint stamp` (`votes.ts`), except towards clients and release 0.6.0.
  * Between members, `events`, `presence` and `broadcast` may end with `string via` (`router.ts`).
  * A client's `presence` and `broadcast` may end with an empty `via` and `byte delay` (`DELAYS`).
  * Flag 8 of a client's `events` adds `string key, actor, uint seq`, and a server adds 16 to an unconditional level.
@@ -226,6 +229,8 @@ export interface Ack {
   readonly actor: Actor;
   readonly seq: number;
   readonly durable: boolean;
+  /** Of a level voter: see `VoterList.stamp`. */
+  readonly stamp?: number | undefined;
 }
 
 export interface Conflict {
@@ -340,6 +345,44 @@ export interface StandingsMessage {
   readonly standings: readonly Standing[];
 }
 
+/** `forgotten`: a program has declared the member gone. At equal serials, an excused seat wins, and then the later state. */
+export const SEAT_STATES = ["votes", "abstains", "forgotten"] as const;
+
+/** Whether a member votes; see `membership/voter-list.ts`. */
+export interface Seat {
+  readonly peer: PeerId;
+  readonly serial: number;
+  readonly state: (typeof SEAT_STATES)[number];
+  /** Whether the guard disregards this former voter. */
+  readonly isExcused: boolean;
+}
+
+/** The sender's stored list of voters, after the hellos and after each change. */
+export interface VotersMessage {
+  readonly kind: "voters";
+  /** Whether the receiver is to send its own. */
+  readonly isQuestion: boolean;
+  /** Whether the sender is lasting, replicates everything, and stays. */
+  readonly mayVote: boolean;
+  readonly isLevel: boolean;
+  readonly stamp: number;
+  readonly seats: readonly Seat[];
+  readonly held: readonly (readonly PeerId[])[];
+  /** While there are no voters: see `founding.ts`. */
+  readonly candidates: readonly PeerId[];
+}
+
+export const LEVEL_BUCKETS_MAX = 4096;
+
+/** The request of a voter that levels, or without sums the reply; see `membership/levelling.ts`. */
+export interface LevelMessage {
+  readonly kind: "level";
+  readonly round: number;
+  readonly stamp: number;
+  /** Two lanes for each bucket. */
+  readonly sums: readonly number[];
+}
+
 export const JOINING_PHASES = ["new", "copying", "member"] as const;
 export type JoiningPhase = (typeof JOINING_PHASES)[number];
 /** `reading`: after a crash, journals hold events that are in no digest yet. */
@@ -370,6 +413,8 @@ export interface PointMessage {
   readonly id: number;
   readonly isReply: boolean;
   readonly vector: VersionVector;
+  /** As in `Ack`. */
+  readonly stamp?: number | undefined;
 }
 
 /** What one node lets another do with groups; each level includes those before it. */
@@ -517,6 +562,8 @@ export type Message =
   | Deletions
   | StandingsMessage
   | Status
+  | VotersMessage
+  | LevelMessage
   | PointMessage
   | Sketch
   | More

@@ -74,6 +74,8 @@ export function subjectsOf(message: Uint8Array): Subjects {
     case "links":
     case "members":
     case "standings":
+    case "voters":
+    case "level":
     case "recheck":
     case "history":
       return { rank: "control", names: [] };

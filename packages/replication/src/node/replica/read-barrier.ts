@@ -4,7 +4,7 @@ import { checkAborted } from "@coppice/storage/basics";
 import type { Core } from "../../core/core.ts";
 import type { Group } from "../../core/directory/group.ts";
 import { ALL_ACTORS, type Point, isReached } from "../../core/sync/consistency/catch-up.ts";
-import type { ReadHandle, ReadLevel } from "../../core/sync/consistency/member-reads.ts";
+import type { Quorum, ReadHandle, ReadLevel } from "../../core/sync/consistency/member-reads.ts";
 import { ReplicationError } from "../../error.ts";
 import { invalid } from "../../basics/option-checks.ts";
 import type { PeerId } from "../../transport.ts";
@@ -18,6 +18,8 @@ export type GroupName = Pick<Group, "id" | "key" | "domain">;
 export interface BarrierEnvironment extends WaitEnvironment {
   /** The members of the group's domain but this one, and how many there are. Throws `NO_MEMBERSHIP`. */
   roster(group: GroupName): { readonly others: readonly PeerId[]; readonly size: number };
+  /** Of a member, for a domain without a roster. Throws `NO_MEMBERSHIP`. */
+  voters?(group: GroupName, replicas: "majority" | "all"): Quorum | undefined;
   /** Whom to ask in place of the holders that a session token names. Default: those. */
   holders?(group: GroupName, named: readonly string[]): readonly PeerId[];
 }
@@ -113,8 +115,9 @@ export class ReadBarrier {
       const awaited = handle && [...handle.awaited].join(", ");
       const enoughAnswered = (handle?.answered().length ?? 0) >= level.replicas;
       const why = enoughAnswered ? ", but some of them are ephemeral, or their writes have not arrived" : "";
-      const who = awaited ? `it must also hear from ${awaited}` : whoAnswered(handle) + why;
-      const peers = level.replicas === 1 ? "1 peer" : `${level.replicas} peers`;
+      const answers = level.voters?.explain(handle?.answered() ?? []) ?? whoAnswered(handle) + why;
+      const who = awaited ? `it must also hear from ${awaited}` : answers;
+      const peers = level.voters ? "the voters" : level.replicas === 1 ? "1 peer" : `${level.replicas} peers`;
       const message = `a read from ${peers} of group ${formatGroupId(this.#name.id)} was not done within ${deadline.timeoutMs} ms; ${who}`;
       return new ReplicationError("TIMEOUT", message);
     };
@@ -123,8 +126,10 @@ export class ReadBarrier {
 }
 
 /** The peers beside this node that make a majority, all, or a number; undefined for anything else. Throws `NO_MEMBERSHIP`. */
-export function quorumOf(environment: BarrierEnvironment, group: GroupName, replicas: unknown): ReadLevel | undefined {
+export function quorumOf(environment: BarrierEnvironment, group: GroupName, replicas: unknown): Quorum | undefined {
   if (replicas === "majority" || replicas === "all") {
+    const ofVoters = environment.voters?.(group, replicas);
+    if (ofVoters !== undefined) return ofVoters;
     const { others, size } = environment.roster(group);
     const needed = replicas === "all" ? others.length : Math.floor(size / 2) + 1 - (size - others.length);
     return { replicas: Math.max(0, needed), among: new Set(others) };

@@ -1,6 +1,6 @@
 import { remedyFor } from "../../core/lifecycle/full-storage.ts";
 import { abortable } from "@coppice/storage/basics";
-import type { AckHandle } from "../../core/sync/consistency/acknowledgements.ts";
+import type { AckHandle, PeerAckLevel } from "../../core/sync/consistency/acknowledgements.ts";
 import type { CommitPipeline } from "../../core/lifecycle/commit-pipeline.ts";
 import type { Issued } from "../../core/group/incarnation.ts";
 import type { GroupEngine } from "../../core/group/engine.ts";
@@ -15,7 +15,7 @@ import { replicaToken } from "./session-token.ts";
  * - `log`: it is in this node's journal, and survives the process;
  * - `sync`: it is on this node's stable storage, and survives a power cut;
  * - `{ replicas }`: that many distinct peers that this node is linked to have applied it, with `durable` also synced it,
- *   and a member has it in its own journal; under a roster also `"majority"` (of all members, this node included) and `"all"`.
+ *   and a member has it in its own journal; also a `"majority"` or `"all"` of the voters, or of the domain's roster.
  *
  * A write that changes nothing waits until all that its group holds has reached the level.
  */
@@ -128,15 +128,16 @@ export function whoAnswered(handle: Pick<AckHandle, "answered"> | undefined): st
 
 /** Why a write was not acknowledged by peers. */
 export function timedOut(
-  level: { readonly replicas: number; readonly durable: boolean },
+  level: Omit<PeerAckLevel, "among">,
   timeoutMs: number,
   handle: AckHandle | undefined,
 ): ReplicationError {
   const noun = level.replicas === 1 ? "replica" : "replicas";
-  const wanted = `${level.replicas} ${level.durable ? "durable " : ""}${noun}`;
+  const wanted = `${level.voters ? "more" : level.replicas} ${level.durable ? "durable " : ""}${level.voters ? "voters" : noun}`;
   const undurable = handle?.undurable() ?? [];
   const others = undurable.length === 0 ? "" : `; applied, but not on stable storage, at ${undurable.join(", ")}`;
   const own = (handle?.answered().length ?? 0) < level.replicas ? "" : "; this node's storage has not responded";
-  const message = `${wanted} wanted within ${timeoutMs} ms, ${whoAnswered(handle)}${others}${own}; the write stays applied`;
+  const answers = level.voters ? level.voters.explain(handle?.answered() ?? []) + others : whoAnswered(handle) + others + own;
+  const message = `${wanted} wanted within ${timeoutMs} ms, ${answers}; the write stays applied`;
   return new ReplicationError("TIMEOUT", message);
 }

@@ -6,6 +6,7 @@ import { openAccounts } from "#accounts";
 import { createAdmission } from "#heap";
 import { openHistory } from "#history";
 import type { Group } from "../../core/directory/group.ts";
+import type { Quorum } from "../../core/sync/consistency/member-reads.ts";
 import { ARRIVAL_NOTE } from "../../core/sync/deletions/awaited-restores.ts";
 import { DELETIONS_NOTE } from "../../core/sync/deletions/deletion-records.ts";
 import { CONFIRMED_NOTE } from "../../core/sync/consistency/stored-confirmations.ts";
@@ -202,6 +203,11 @@ export class MemberRole extends LocalRole {
     const counts = (id: PeerId): boolean => this.#services.members.membership.standings?.isEphemeral(id) !== true;
     const lasting = others.filter(counts);
     return { others: lasting, size: lasting.length + (counts(this.driver.id) ? size - others.length : 0) };
+  }
+
+  voters({ domain }: GroupName, replicas: "majority" | "all"): Quorum | undefined {
+    if (this.driver.options.rosters.has(domain)) return undefined;
+    return this.#services.members.membership.votes?.quorums.of(replicas);
   }
 
   /** Any member may have inherited the writes of one that is gone. */

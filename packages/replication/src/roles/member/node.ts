@@ -47,6 +47,15 @@ export interface DeleteOptions extends SignalOptions {
 
 const services = new WeakMap<BaseNode, NodeServices>();
 
+/** Options of `Node.forgetMember`. */
+export interface ForgetMemberOptions {
+  /**
+   * Lets the remaining voters form majorities even if they are no majority of the former ones. Acknowledged writes that only the
+   * former ones have are then lost. Default false.
+   */
+  readonly force?: boolean;
+}
+
 /** Throws `TypeError` for what is not a node of `createNode`, and `CLOSED`. */
 export function servicesOf(node: Node): NodeServices {
   openRole(node);
@@ -306,14 +315,20 @@ export class Node extends BaseNode {
 
   /**
    * Declares that a member is gone for good. Without a roster, deleted counters are collected automatically, but only while
-   * every member that this node has ever linked with is linked. Call it on each remaining member. If the member returns
+   * every member that this node has ever linked with is linked. The other members learn of the call. If the member returns
    * with increments of counters that were deleted in its absence, these counters may include their deleted amounts.
    *
-   * Returns false if the member is linked or unknown. Throws `CLOSED`.
+   * The member also loses its vote. If no majority of the former voters remains, as with one of two, calls for `"majority"` and
+   * `"all"` time out until it returns, or until you repeat the call with `force`.
+   *
+   * Returns false if the member is linked or unknown. Throws `INVALID_OPTIONS` or `CLOSED`.
    */
-  forgetMember(peer: PeerId): boolean {
+  forgetMember(peer: PeerId, options: ForgetMemberOptions = {}): boolean {
     this.#driver.checkOpen();
-    return typeof peer === "string" && this.#services.members.membership.standings?.forget(peer) === true;
+    checkNames("forgetMember", options, { force: true });
+    const { force = false } = options;
+    if (typeof force !== "boolean") throw invalid("force must be true or false");
+    return typeof peer === "string" && this.#services.members.membership.forget(peer, force);
   }
 
   /** Returns the connected clients, which `peers()` does not include. */

@@ -1,12 +1,13 @@
-// What a member remembers of its cluster across restarts, in five of its small files. All are JSON.
+// What a member remembers of its cluster across restarts, in six of its small files. All are JSON.
 import type { BaseGroupStorage, NodeRecord } from "@coppice/storage";
 import { decodeJson, encodeJson } from "../../basics/bytes.ts";
 import type { MemberProtocol } from "../../core/member-protocol.ts";
 import type { MembershipEffects, StoredPhase } from "../../core/membership/membership.ts";
 import type { StoredStandings } from "../../core/membership/standings.ts";
+import type { StoredVotes } from "../../core/membership/votes.ts";
 import type { FormerLineage } from "../../core/sync/collection/lineage.ts";
 import type { OutsideCause } from "../../core/sync/deletions/outside-deletions.ts";
-import { STANDING_STATES } from "../../core/wire/messages.ts";
+import { SEAT_STATES, STANDING_STATES } from "../../core/wire/messages.ts";
 import type { Driver } from "../../node/driver.ts";
 import { type SecretName, writeSecret } from "../../basics/secrets.ts";
 import type { PeerId } from "../../transport.ts";
@@ -22,6 +23,8 @@ const FIRST_COPY_FILE = "first-copy";
 const OUTSIDE_FILE = "outside";
 /** `StoredStandings`. */
 const STANDINGS_FILE = "standings";
+/** `StoredVotes`. */
+const VOTERS_FILE = "voters";
 
 export interface StoredMembers {
   /** Starts the member's life cycle. Call it once, after the stored groups are listed, and await it before the first write. */
@@ -44,12 +47,17 @@ export async function keepKnownMembers(
   // The releases have stored only addresses.
   const ids = await members.read((stored) => strings(stored ?? announcedPeers(former?.peers ?? [])));
   // Without the list nothing is collected, and without the lineage less. Neither loses anything.
-  if (ids !== undefined) known.restore(ids, (all) => members.write(all));
+  if (ids !== undefined) known.restore(ids, (all) => void members.write(all));
   const earlier = await processes.read((stored) => formerLineage(stored, former));
   const hadNoLineage = processes.isAbsent;
+  const voters = new JsonFile(driver, VOTERS_FILE);
+  let votes = await voters.read(storedVotes);
+  // The lineage breaks when the groups are older than the small files. This start renews it, so the doubt is stored first.
+  if (votes?.isLevel === true && (earlier ?? NO_LINEAGE) === NO_LINEAGE)
+    await voters.write((votes = { ...votes, isLevel: false }));
   const starts = (former?.starts ?? 0) + 1;
   lineage.isOnlyCopy = driver.options.collectClientRows === true;
-  lineage.restore(driver.incarnation, earlier ?? NO_LINEAGE, (vouched) => processes.write({ vouched, starts }));
+  lineage.restore(driver.incarnation, earlier ?? NO_LINEAGE, (vouched) => void processes.write({ vouched, starts }));
   // The file must be as new as the node record, or a crash would also end the vouching for the process before this one.
   await processes.flush();
   const [outside, standings] = [new JsonFile(driver, OUTSIDE_FILE), new JsonFile(driver, STANDINGS_FILE)];
@@ -57,6 +65,7 @@ export async function keepKnownMembers(
   const cause = await outside.read((stored) => (stored as { cause?: OutsideCause } | undefined)?.cause);
   const start = {
     phase,
+    votes,
     standings: await standings.read(storedStandings),
     isEphemeral: driver.options.ephemeral === true,
   };
@@ -65,35 +74,48 @@ export async function keepKnownMembers(
       const hasNoMembers = members.isAbsent && known.ids.size === 0;
       // Groups that no recorded process has stored come from an import or an early release, so other members may have them.
       const hasForeignGroups = hadNoLineage && driver.core.groups.size > 0;
-      if (hasNoMembers && hasForeignGroups) members.write([]);
+      if (hasNoMembers && hasForeignGroups) void members.write([]);
       const wasNeverLinked = hasNoMembers && !hasForeignGroups;
-      protocol.membership.start({ ...start, wasNeverLinked }, effectsOf(driver, copy, standings));
+      protocol.membership.start({ ...start, wasNeverLinked }, effectsOf(driver, copy, standings, voters));
       const roll = driver.options.transport?.bans;
       if (roll !== undefined && "hasEnded" in roll) roll.hasEnded = (id) => known.isEphemeral(id) && known.isGone(id);
-      protocol.outside.start(cause, (next) => outside.write({ cause: next }));
+      protocol.outside.start(cause, (next) => void outside.write({ cause: next }));
       // With a write and without this record, its next start would take it for a single node.
       await copy.flush();
     },
     lacksPhase: () => copy.isAbsent && protocol.membership.joining !== "member",
     flush: async () =>
-      void (await Promise.all([members, processes, copy, outside, standings].map((file) => file.flush()))),
+      void (await Promise.all([members, processes, copy, outside, standings, voters].map((file) => file.flush()))),
   };
 }
 
-function effectsOf(driver: Driver, copy: JsonFile, standings: JsonFile): MembershipEffects {
+function effectsOf(driver: Driver, copy: JsonFile, standings: JsonFile, voters: JsonFile): MembershipEffects {
   const { transport } = driver.options;
   const confirm = async (then: () => void): Promise<void> => {
-    await copy.flush();
+    await Promise.all([copy.flush(), voters.flush()]);
     if (!(await standings.flush()) || driver.isStopped) return;
     then();
     driver.core.flush();
   };
   return {
-    savePhase: (record, afterGroups) => copy.write(record, afterGroups),
+    savePhase: (record, afterGroups) => void copy.write(record, afterGroups),
     saveStandings(value, then) {
-      standings.write(value, then !== undefined);
+      void standings.write(value, then !== undefined);
       if (then !== undefined) void confirm(then);
     },
+    saveVotes(record, afterGroups, then) {
+      void voters.write(record, afterGroups).then((isStored) => {
+        if (driver.isStopped) return;
+        then(isStored);
+        driver.core.flush();
+      });
+    },
+    isBanned: (id) => transport?.bans?.isBanned?.(id) === true,
+    losses: () =>
+      (driver.storage.lossRecords?.() ?? []).reduce(
+        (sum, { losses }) => sum + losses.reasons.length + losses.groups.length,
+        0,
+      ),
     forgetPeer: (id) => transport?.forgetPeer?.(id),
     expire: (ids) => transport?.bans?.expire?.(ids),
     removedBy: () => transport?.bans?.removedBy,
@@ -111,6 +133,29 @@ export async function isStoredCopying(storage: Pick<BaseGroupStorage, "readSecre
     // A node starts without a damaged record, too.
     return false;
   }
+}
+
+/** Makes the member of a storage level again before it counts as a voter. Call it before its groups are restored or given up. */
+export async function doubtStoredVote(storage: Pick<BaseGroupStorage, "readSecret" | "writeSecret">): Promise<void> {
+  const bytes = await storage.readSecret(VOTERS_FILE);
+  let votes: StoredVotes | undefined;
+  try {
+    votes = storedVotes(bytes && decodeJson(bytes));
+  } catch {
+    // A member with a damaged record is not level.
+  }
+  if (votes?.isLevel === true) await writeSecret(storage, VOTERS_FILE, encodeJson({ ...votes, isLevel: false }));
+}
+
+function storedVotes(stored: unknown): StoredVotes | undefined {
+  if (stored === undefined) return undefined;
+  const { seats, held, isLevel } = stored as StoredVotes;
+  for (const { peer, serial, state, isExcused } of seats) {
+    const isValid = typeof peer === "string" && Number.isSafeInteger(serial) && serial >= 0;
+    if (!isValid || typeof isExcused !== "boolean" || !SEAT_STATES.includes(state))
+      throw new TypeError("not a list of voters");
+  }
+  return { seats, held: held.map(strings), isLevel: isLevel === true };
 }
 
 /** Releases up to 0.4.0 store only `groups`, which is above 0 exactly while a member is copying. */
@@ -177,9 +222,9 @@ class JsonFile {
   }
 
   /** With `afterGroups`, all groups are synced first, because the value says something about them. */
-  write(value: unknown, afterGroups = false): void {
+  write(value: unknown, afterGroups = false): Promise<boolean> {
     this.#unsaved = { value, afterGroups: afterGroups || this.#unsaved?.afterGroups === true };
-    void this.flush();
+    return this.flush();
   }
 
   /** Resolves to whether the latest value is stored. */

@@ -11,15 +11,12 @@ import type { Ack, Events } from "../../wire/messages.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { Run } from "../../events/run.ts";
 import type { Responder } from "../responder.ts";
+import type { Quorum } from "./member-reads.ts";
 
 /** Which peers a write waits for. */
-export interface PeerAckLevel {
-  /** How many distinct peers must have it. */
-  readonly replicas: number;
+export interface PeerAckLevel extends Quorum {
   /** Whether it must be on their stable storage. */
   readonly durable: boolean;
-  /** The peers that count; undefined means all. */
-  readonly among: ReadonlySet<PeerId> | undefined;
 }
 
 /** A write that waits for peers. */
@@ -35,6 +32,8 @@ export interface Waiting extends PeerAckLevel {
   /** Of a durable level: who has it, and cannot promise stable storage. */
   readonly undurable: Set<PeerId>;
   readonly done: (refusal?: Error) => void;
+  /** Stops following the voters. */
+  unfollow?: (() => void) | undefined;
 }
 
 /**
@@ -92,6 +91,7 @@ export class Acknowledgements {
     others.add(waiting);
     this.#waiting.set(group.key, others);
     this.rules.began?.(group, waiting);
+    this.#follow(group, waiting);
     return {
       waiting,
       answered: () => [...waiting.answered],
@@ -105,6 +105,18 @@ export class Acknowledgements {
         return true;
       },
     };
+  }
+
+  #follow(group: Group, waiting: Waiting): void {
+    waiting.unfollow = waiting.voters?.follow((next) => {
+      waiting.unfollow?.();
+      Object.assign(waiting, next).answered.clear();
+      if (next.replicas === 0) return this.end(group.key, waiting);
+      this.#follow(group, waiting);
+      for (const peer of this.#core.peers.of(group))
+        if (waiting.epoch === group.epoch && isOpen(waiting, peer.id))
+          this.#askAgain(peer, group, waiting, waiting.durable, true);
+    });
   }
 
   /**
@@ -124,7 +136,7 @@ export class Acknowledgements {
     if (!group.vector.covers(write.actor, write.seq)) this.end(group.key, waiting, writeRefused(group.id));
     else if (isConfirmed === true && write.replicas === 1 && !write.durable) this.end(group.key, waiting);
     // A peer may have lost what it has confirmed.
-    else if (isConfirmed !== false)
+    else if (isConfirmed !== false && write.voters === undefined)
       for (const answer of this.#answersOf(group).values()) this.#take(waiting, ...answer);
     if (this.#waiting.get(group.key)?.has(waiting) === true)
       for (const peer of this.#core.peers.of(group)) this.#askAgain(peer, group, waiting, write.durable, true);
@@ -232,7 +244,7 @@ export class Acknowledgements {
   #take(waiting: Waiting, peer: PeerId, ack: Ack): void {
     // An actor restarts the numbers of its events in each epoch.
     if (waiting.epoch !== ack.epoch || waiting.actor !== ack.actor || ack.seq < waiting.seq) return;
-    if (waiting.among?.has(peer) === false) return;
+    if (waiting.among?.has(peer) === false || (waiting.voters && waiting.voters.stamp !== ack.stamp)) return;
     if (waiting.durable && !ack.durable) waiting.undurable.add(peer);
     else if (waiting.answered.add(peer).size >= waiting.replicas) this.end(ack.key, waiting);
   }
@@ -248,6 +260,7 @@ export class Acknowledgements {
 
   #remove(key: string, waiting: Waiting): void {
     const others = this.#waiting.get(key);
+    waiting.unfollow?.();
     others?.delete(waiting);
     if (others?.size === 0) this.#waiting.delete(key);
   }

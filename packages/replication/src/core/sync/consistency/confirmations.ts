@@ -44,8 +44,9 @@ export class Confirmations {
     let isStored = false;
     let durable = wantsDurable ? undefined : false;
     const sendIfReady = (): void => {
-      if (isStored && durable !== undefined)
-        peer.reply(encodeMessage({ kind: "ack", key, epoch, actor, seq, durable }), key);
+      if (!isStored || durable === undefined) return;
+      const stamp = this.#stampFor(peer, group);
+      peer.reply(encodeMessage({ kind: "ack", key, epoch, actor, seq, durable, stamp }), key);
     };
     // A sync alone proves nothing: a group that is deleted or forgotten takes its events out of the next commit.
     this.#core.respond(group, () => {
@@ -77,7 +78,8 @@ export class Confirmations {
   /** A peer asks what the group holds: see `MemberReads`. */
   onPoint(peer: Peer, { key, id }: PointMessage): void {
     const group = this.#core.groups.get(key);
-    if (group === undefined) return peer.post(encodeMessage({ ...NO_POINT, key, id, isReply: true }));
+    if (group === undefined)
+      return peer.post(encodeMessage({ ...NO_POINT, key, id, isReply: true, stamp: this.#stampFor(peer, group) }));
     if (group.phase === "failed") return;
     if (group.hasJournalTail) {
       return this.#core.load(group, () => this.onPoint(peer, { ...NO_POINT, key, id }));
@@ -85,9 +87,14 @@ export class Confirmations {
     this.#core.respond(group, () => {
       const vector = new VersionVector();
       for (const actor of group.frontier) vector.set(actor, group.vector.get(actor));
-      const reply = encodeMessage({ ...NO_POINT, key, epoch: group.epoch, id, isReply: true, vector });
+      const stamp = this.#stampFor(peer, group);
+      const reply = encodeMessage({ ...NO_POINT, key, epoch: group.epoch, id, isReply: true, vector, stamp });
       return () => peer.reply(reply, key);
     });
+  }
+
+  #stampFor(peer: Peer, group: Group | undefined): number | undefined {
+    return this.#core.peers.members.get(peer.id) === peer ? this.#membership.votes?.stampFor(peer, group) : undefined;
   }
 
   /** Calls back once all that the group holds now is committed, and synced if its storage can promise that. */

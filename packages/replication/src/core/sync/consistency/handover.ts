@@ -85,6 +85,11 @@ export class Handover {
     if (this.left === 0) this.#syncs?.advance(peer);
   }
 
+  /** Stops waiting for a group that was asked about. */
+  skip(key: string): void {
+    this.#open.delete(key);
+  }
+
   onAck(ack: Ack): void {
     this.#syncs?.onAck(ack);
   }

@@ -7,12 +7,25 @@ import { encodeMessage } from "../../wire/message-codec.ts";
 import type { PointMessage } from "../../wire/messages.ts";
 import type { Peer } from "../../peers/peer.ts";
 
-/** Which peers a read hears before it is answered. */
-export interface ReadLevel {
-  /** How many distinct peers must be heard. */
+/** Which peers a call waits for. */
+export interface Quorum {
+  /** How many distinct peers must answer. */
   readonly replicas: number;
-  /** The peers that count; undefined means all, but transient ones only with `due`. */
+  /** The peers that count; undefined means all. */
   readonly among: ReadonlySet<PeerId> | undefined;
+  /** Of a call that counts voters; see `Quorums`. */
+  readonly voters?: {
+    /** Only answers with this stamp count. */
+    readonly stamp: number;
+    /** Calls back when the call must drop its answers, and count by another quorum. Returns how to stop. */
+    follow(recount: (next: Quorum) => void): () => void;
+    /** Says whom the call awaits. */
+    explain(answered: readonly PeerId[]): string;
+  };
+}
+
+/** Which peers a read hears before it is answered. Without `among`, transient ones count only with `due`. */
+export interface ReadLevel extends Quorum {
   /**
    * Peers that must be heard in any case: linked or not, and even if they do not count or do not replicate the group. With this
    * list, so must the other linked peers, unless they leave before they answer.
@@ -60,21 +73,21 @@ export class MemberReads {
 
   /** Calls `done` once everything is here that `replicas` of the peers had when they were asked. */
   ask(group: Topic, level: ReadLevel, done: () => void): ReadHandle {
-    const awaited = new Set(level.due && [...level.due, ...this.#core.peers.members.keys()]);
-    const question: Question = { ...level, group, answered: new Map(), awaited, stops: [], done };
-    const id = this.#catchUp.nextQuestion();
-    if (level.replicas + awaited.size === 0) {
-      done();
-    } else {
+    const [answered, awaited] = [new Map<PeerId, Point>(), new Set<PeerId>()];
+    let id = 0;
+    const begin = (quorum: Quorum): void => {
+      this.#end(id);
+      id = this.#catchUp.nextQuestion();
+      answered.clear();
+      for (const peer of level.due ? [...level.due, ...this.#core.peers.members.keys()] : []) awaited.add(peer);
+      if (quorum.replicas + awaited.size === 0) return done();
+      const stops = quorum.voters ? [quorum.voters.follow(begin)] : [];
+      const question: Question = { ...level, ...quorum, group, answered, awaited, stops, done };
       this.#questions.set(id, question);
       for (const peer of this.#core.peers.members.values()) this.#post(peer, id, question);
-    }
-    return {
-      answered: () => [...question.answered.keys()],
-      points: question.answered,
-      awaited,
-      cancel: () => this.#end(id),
     };
+    begin(level);
+    return { answered: () => [...answered.keys()], points: answered, awaited, cancel: () => this.#end(id) };
   }
 
   /** A new peer is linked: it is asked the open questions. */
@@ -110,6 +123,7 @@ export class MemberReads {
       if (peer.hello) this.#settle(peer.id, message.id, question);
       return;
     }
+    if (question.voters && question.among?.has(peer.id) && question.voters.stamp !== message.stamp) return;
     question.answered.set(peer.id, message);
     const done = (): void => {
       if (question.among?.has(peer.id) ?? (question.due || !peer.isTransient)) question.replicas--;
