@@ -37,6 +37,8 @@ export interface PlantedBug {
   readonly isOfDevices?: boolean;
   /** Whether the membership worlds with feeds and expiry are to notice it. */
   readonly isOfFeeds?: boolean;
+  /** Whether the membership worlds with majority calls are to notice it. */
+  readonly isOfMajorities?: boolean;
   /** Whether the attachment worlds are to notice it. */
   readonly isOfAttachments?: boolean;
   /** Whether the history worlds are to notice it. */

@@ -53,6 +53,7 @@ function worldsOf(bug: PlantedBug): Promise<RunSeed> {
   if (bug.isOfFleet === true) return fleetWorlds();
   if (bug.isOfDevices === true) return deviceWorlds();
   if (bug.isOfFeeds === true) return feedWorlds();
+  if (bug.isOfMajorities === true) return majorityWorlds();
   if (bug.isOfAttachments === true) return attachmentWorlds();
   if (bug.isOfHistory === true) return historyWorlds();
   return bug.isOfMembership === true ? membershipWorlds() : memberWorlds(bug);
@@ -81,6 +82,11 @@ async function membershipWorlds(): Promise<RunSeed> {
 async function feedWorlds(): Promise<RunSeed> {
   const { runFeedWorld } = await import("../simulation/membership/feeds.ts");
   return async (seed) => (await runFeedWorld(seed)).violation;
+}
+
+async function majorityWorlds(): Promise<RunSeed> {
+  const { runMajorityWorld } = await import("../simulation/membership/majorities.ts");
+  return async (seed) => (await runMajorityWorld(seed)).violation;
 }
 
 async function deviceWorlds(): Promise<RunSeed> {

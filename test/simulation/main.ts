@@ -27,6 +27,7 @@ const USAGE = `node test/dist/simulation/main.js [options]
   --devices     paired devices that delete groups while they are apart; takes --seeds, --from and --trace
   --membership  whole nodes that join, drain, leave and are removed; takes --seeds, --from and --trace
   --feeds       the same, with change feeds and keys that expire
+  --majorities  the same, with majority calls and sales without a roster, and disks that lose data
   --attachments clients or devices that store, keep, evict and delete files; takes --seeds, --from and --trace
   --spaces      three people whose devices share spaces; takes --seeds, --from and --trace
   --history     three members and a client that read, revert and erase the past; takes --seeds, --from and --trace
@@ -66,6 +67,7 @@ async function main(): Promise<void> {
       fleet: { type: "boolean", default: false },
       devices: { type: "boolean", default: false },
       membership: { type: "boolean", default: false },
+      majorities: { type: "boolean", default: false },
       feeds: { type: "boolean", default: false },
       attachments: { type: "boolean", default: false },
       spaces: { type: "boolean", default: false },
@@ -85,7 +87,7 @@ async function main(): Promise<void> {
     if (!(await runSealedSeeds(from, values.trace ? 1 : Number(values.seeds), values.trace))) process.exitCode = 1;
     return;
   }
-  const kind = (["fleet", "membership", "feeds", "devices", "attachments", "spaces", "history"] as const).find(
+  const kind = (["fleet", "membership", "majorities", "feeds", "devices", "attachments", "spaces", "history"] as const).find(
     (name) => values[name],
   );
   if (values.access || kind !== undefined) {

@@ -1,4 +1,4 @@
-// `npm run sim -- --fleet`, `--membership`, `--feeds`, `--devices`, `--attachments`, `--spaces` and `--history`: many worlds of whole nodes,
+// `npm run sim -- --fleet`, `--membership`, `--majorities`, `--feeds`, `--devices`, `--attachments`, `--spaces` and `--history`: many worlds of whole nodes,
 // or one line by line.
 import { spawnSync } from "node:child_process";
 import { runAttachmentWorld } from "./attachments/run.ts";
@@ -6,12 +6,14 @@ import { runFleetWorld } from "./fleet/world.ts";
 import { runHistoryWorld } from "./history/run.ts";
 import { runDeviceWorld } from "./membership/devices.ts";
 import { runFeedWorld } from "./membership/feeds.ts";
+import { runMajorityWorld } from "./membership/majorities.ts";
 import { runMembershipWorld } from "./membership/world.ts";
 import { runSpaceWorld } from "./spaces/run.ts";
 
 const WORLDS = {
   fleet: runFleetWorld,
   membership: runMembershipWorld,
+  majorities: runMajorityWorld,
   feeds: runFeedWorld,
   devices: runDeviceWorld,
   attachments: runAttachmentWorld,
@@ -35,7 +37,7 @@ function runInProcesses(kind: string, from: number, count: number): boolean {
 
 /** Prints what the seeds came to; returns whether all oracles held. */
 export async function runWholeNodes(
-  kind: "fleet" | "membership" | "feeds" | "devices" | "attachments" | "spaces" | "history",
+  kind: "fleet" | "membership" | "majorities" | "feeds" | "devices" | "attachments" | "spaces" | "history",
   from: number,
   count: number,
   isTraced: boolean,

@@ -1,5 +1,5 @@
 // A machine of a membership world: its disk, and the whole node that runs on it.
-import { type Actor, VersionVector, gCounter, lwwMap } from "@coppice/crdt";
+import { type Actor, VersionVector, gCounter, lwwMap, pnCounter } from "@coppice/crdt";
 import { type MemoryNetwork, type Node, type NodeOptions, type Transport, createNode } from "@coppice/replication";
 import { type GroupId, type GroupStorage, createGroupStore, decodeGroupKey } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
@@ -9,6 +9,7 @@ import type { Random } from "../random.ts";
 import { SlowBackend } from "../slow-backend.ts";
 
 export const MAP: ReturnType<typeof lwwMap<string>> = lwwMap<string>();
+const TYPES = [gCounter, pnCounter, MAP];
 const LOG_SHARE = 0.3;
 
 export interface SiteEnvironment {
@@ -19,6 +20,8 @@ export interface SiteEnvironment {
   /** Further options for each start. */
   optionsOf?(site: Site): NodeOptions;
   linked(site: Site, peer: string): void;
+  /** Its process is about to end. */
+  killed?(site: Site): void;
   /** A disk lacks an acknowledged write after a kill or a power cut. */
   lost(site: Site, what: string): void;
 }
@@ -91,7 +94,7 @@ export class Site {
       if (process.isDead) await new Promise(() => {});
     };
     const node = await createNode({
-      types: [gCounter, MAP],
+      types: TYPES,
       storage: this.#watched(createGroupStore(new SlowBackend(this.disk.backend(), gate), { compression: "none" })),
       transport: this.#transport(),
       ...(this.hasLog && { durability: "log" }),
@@ -112,7 +115,7 @@ export class Site {
 
   async #readDisk(): Promise<void> {
     await using reader = await createNode({
-      types: [gCounter, MAP],
+      types: TYPES,
       storage: createGroupStore(this.disk.clone().backend(), { compression: "none" }),
     });
     await reader.recover();
@@ -190,6 +193,7 @@ export class Site {
 
   kill(losesPower = false): void {
     const { node } = this;
+    this.#environment.killed?.(this);
     this.node = undefined;
     this.#process.isDead = true;
     this.#environment.network.crash(this.name, { silent: losesPower });

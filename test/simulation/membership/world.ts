@@ -14,8 +14,6 @@ import { type Action, ACTIONS, GROUPS, write } from "./actions.ts";
 import { MembershipOracles } from "./oracles.ts";
 import { Site, type SiteEnvironment, addAll } from "./site.ts";
 
-const SITES_MAX = 4;
-
 /** The oracle that the world violates if it stays so, and why. */
 export type Unrest = readonly [oracle: string, message: string];
 
@@ -32,6 +30,7 @@ export class MembershipWorld implements SiteEnvironment {
   readonly banned: Set<string> = new Set();
   removals = 0;
   protected readonly steps: number = 12;
+  protected readonly sitesMax: number = 4;
   protected readonly calmMs: number = 30_000;
   protected readonly groups: readonly GroupId[] = GROUPS;
   protected readonly actions: readonly Action[] = ACTIONS;
@@ -117,7 +116,7 @@ export class MembershipWorld implements SiteEnvironment {
 
   /** The source may itself be copying, or have met nobody. */
   async join(source: Site): Promise<void> {
-    if (this.sites.length >= SITES_MAX) return;
+    if (this.sites.length >= this.sitesMax) return;
     const site = this.#add(this.random.chance(0.15));
     site.addPeers(source);
     await this.start(site);
@@ -125,7 +124,7 @@ export class MembershipWorld implements SiteEnvironment {
 
   /** Two empty members name each other and a source that they cannot reach for a while. */
   async replace(source: Site): Promise<void> {
-    if (this.sites.length + 2 > SITES_MAX) return;
+    if (this.sites.length + 2 > this.sitesMax) return;
     const [first, second] = [this.#add(false), this.#add(false)];
     first.addPeers(source, second);
     second.addPeers(first, ...(this.random.chance(0.5) ? [source] : []));
@@ -140,11 +139,11 @@ export class MembershipWorld implements SiteEnvironment {
   async start(site: Site): Promise<Node> {
     const node = await site.start();
     this.count("start", `${site.name}, ${node.phase}`);
-    this.run(this.#follow(site, node));
+    this.run(this.follow(site, node));
     return node;
   }
 
-  async #follow(site: Site, node: Node): Promise<void> {
+  protected async follow(site: Site, node: Node): Promise<void> {
     // The stored phase must not be ahead of the stored groups.
     if (node.phase === "member") this.oracles.copied(site);
     let linked: string[] = [];
@@ -173,9 +172,13 @@ export class MembershipWorld implements SiteEnvironment {
     }
   }
 
+  /** Runs between the founding and the faults. */
+  protected async grow(): Promise<void> {}
+
   async live(): Promise<Outcome> {
     const { random } = this;
     await this.#found();
+    await this.grow();
     const actions = this.actions.flatMap((action) => Array.from({ length: action[0] }, () => action));
     const pauseMs = random.pick([60, 200, 400]);
     for (let step = 0; step < this.steps; step++) {

@@ -72,7 +72,7 @@ export class Votes {
     this.list.hold(stored?.held ?? []);
     if (stored?.isLevel === true) this.#level = "yes";
     const { rows } = core.groups.contents();
-    if (this.#level === "yes" && rows.taken().some((row) => rows.has(row, DEGRADED))) this.#doubt();
+    if (this.#level === "yes" && [...rows.taken()].some((row) => rows.has(row, DEGRADED))) this.#doubt();
   }
 
   /** Whether this member's own copy counts. */
