@@ -162,7 +162,7 @@ test.skipIf(!HAS_PROMETHEUS || process.platform !== "linux")(
     await expectEverywhere(query, b, "clock-wrong");
     b.child.kill("SIGUSR2");
 
-    await run(a, "members", "remove", b.ready.peerId ?? "");
+    await run(a, "members", "remove", b.ready.peerId ?? "", "--force");
     await expectEverywhere(query, b, "removed", "members-missing");
     await expectEverywhere(query, a);
   },

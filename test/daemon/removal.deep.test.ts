@@ -54,14 +54,14 @@ test("a removal says what it could not take over", async () => {
   await lists(ann, new RegExp(`^(?=.*bob +linked)(?=.*cat +linked)(?=.*${program.id})`, "s"));
   await bob.stop();
   await lists(ann, /bob +missing/);
-  expect(await ask(ann, "members", "remove", "bob")).toMatch(
+  expect(await ask(ann, "members", "remove", "bob", "--force")).toMatch(
     /^removed bob\nwarning: .*could not be reached.*INCOMPLETE\)/,
   );
-  const { status, headers } = await call(ann, "DELETE", `/v1/members/${program.id}`);
+  const { status, headers } = await call(ann, "DELETE", `/v1/members/${program.id}?force=true`);
   expect([status, headers.get("member-handover")]).toEqual([204, "unsupported"]);
   // It never answers.
   cat.child.kill("SIGSTOP");
-  expect(await ask(ann, "members", "remove", "cat", "--json")).toContain('"code":"HANDOVER_INCOMPLETE"');
+  expect(await ask(ann, "members", "remove", "cat", "--force", "--json")).toContain('"code":"HANDOVER_INCOMPLETE"');
   expect(await ask(ann, "members")).not.toContain("cat");
 });
 

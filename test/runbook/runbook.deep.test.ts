@@ -60,7 +60,7 @@ async function arrangeMembers({ oslo, berlin, ledger, nodes }: Cluster, { isAlon
   }
   if (isAlone && berlin.isRunning) {
     await berlin.loseDisk();
-    await oslo.run("coppice members remove berlin");
+    await oslo.run("coppice members remove berlin --force");
   } else if (!isAlone && !berlin.isRunning) {
     await berlin.join(oslo, await berlin.makeCertificates());
     await compare(nodes(), ledger);

@@ -16,6 +16,13 @@ test("members join, drain, leave and are removed, with restarts in every phase",
     expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
 });
 
+test("majority reads contain all majority writes, and takes never oversell, while the members change", () => {
+  const report = simulate("--majorities", "--from", String(firstSeed()), "--seeds", "15");
+  expect(report).toContain("15 of 15 seeds, 0 violations");
+  for (const what of ["majority read", "majority write", "sold", "left", "removed"])
+    expect(report).toMatch(new RegExp(`, ${what} [1-9]`));
+});
+
 test("the deletions of paired devices spare exactly the work that they have not seen", () => {
   const report = simulate("--devices", "--from", String(firstSeed()), "--seeds", "60");
   expect(report).toContain("60 of 60 seeds, 0 violations");

@@ -38,7 +38,7 @@ export type { PeerEvent } from "./node/replica/subscriptions.ts";
 export type { BaseNode } from "./node/base-node.ts";
 export { type ClientOptions, createClient } from "./create-client.ts";
 export { type EraseOptions, eraseClient } from "./erase-client.ts";
-export type { DeleteOptions, Node } from "./roles/member/node.ts";
+export type { DeleteOptions, ForgetMemberOptions, Node } from "./roles/member/node.ts";
 export type { History } from "./roles/member/history/history.ts";
 export type {
   Author,
@@ -114,4 +114,3 @@ export type { LeaveOptions, LeaveReport } from "./roles/member/leave.ts";
 export type { CaughtUpOptions, CaughtUpProgress } from "./roles/member/caught-up.ts";
 export type { Condition, ConditionKind } from "./roles/member/condition.ts";
 export type { MemberPhase } from "./core/membership/membership.ts";
-export type { ForgetMemberOptions } from "./roles/member/node.ts";

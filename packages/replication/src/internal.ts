@@ -311,3 +311,4 @@ export { writeFramed } from "./transports/websocket/write-framed.ts";
 export { STALLED_MS } from "./roles/member/drain.ts";
 export { contentRules } from "./node/replica/content-rules.ts";
 export { doubtStoredVote, isStoredCopying } from "./roles/member/stored-members.ts";
+export { OutsideRosterError } from "./roles/member/rosters.ts";

@@ -66,6 +66,17 @@ const RARE: readonly Message[] = [
     standings: [{ peer: "job", serial: 7, state: "left", isEphemeral: true, processes: ["0123abcd"] }],
   },
   {
+    kind: "voters",
+    isQuestion: true,
+    mayVote: true,
+    isLevel: false,
+    stamp: 77,
+    seats: [{ peer: "b", serial: 7, state: "votes", isExcused: false }],
+    held: [["a", "b"]],
+    candidates: ["c"],
+  },
+  { kind: "level", round: 2, stamp: 77, sums: [1, 2] },
+  {
     kind: "deletions",
     key: "sa!",
     records: [{ epoch: 1, width: 8, tallies: [{ writer: "0123456789abcdef", events: 3, hash: 7 }] }],

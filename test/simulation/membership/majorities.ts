@@ -43,7 +43,7 @@ class MajorityWorld extends MembershipWorld {
   protected override readonly calmMs: number = 60_000;
   protected override readonly groups: readonly GroupId[] = [...GROUPS, STOCK];
   protected override readonly actions: readonly Action[] = [
-    [3, "restart", base("restart")],
+    [2, "restart", base("restart")],
     [1, "cut", base("cut")],
     [1, "full disk", base("full disk")],
     [4, "split", () => this.#split()],
@@ -51,7 +51,7 @@ class MajorityWorld extends MembershipWorld {
     [1, "leave", (_, site, node) => this.#leave(site, node)],
     [2, "remove", (_, site) => this.#remove(site)],
     [2, "forget", (_, site, node) => this.#forget(site, node)],
-    [2, "backup", async (_, site) => this.#losses.backUp(site)],
+    [1, "backup", async (_, site) => this.#losses.backUp(site)],
     [3, "damage", (_, site) => this.#damage(site)],
   ];
   readonly #stock = new StockLedger(this.oracles, 2 * CALL_MS);
@@ -70,9 +70,9 @@ class MajorityWorld extends MembershipWorld {
     this.#stock.ended(site, votesOf(site) === undefined && !site.hadFullDisk);
   }
 
-  /** Most faults need several voters. A third of the worlds meets them while it is founded. */
+  /** Most faults need several voters. A quarter of the worlds meets them while it is founded. */
   protected override async grow(): Promise<void> {
-    if (this.random.chance(0.3)) return;
+    if (this.random.chance(0.25)) return;
     for (const size = this.random.pick([3, 3, 4, 5, 5]); this.sites.length < size;)
       await this.join(this.random.pick(this.sites.filter(({ isEphemeral }) => !isEphemeral)));
     for (let waited = 0; waited < 8000 && !this.#isSettled(); waited += 200) await sleep(200);
@@ -83,13 +83,16 @@ class MajorityWorld extends MembershipWorld {
     const { random } = this;
     const stock = await node.open(STOCK, pnCounter);
     this.#stock.started(site, stock);
+    const trade = async (): Promise<void> => this.count(await this.#stock.trade(site, random, CALL_MS), site.name);
     while (site.node === node && !this.#isCalm) {
       const [id, replicas] = [random.pick(COUNTERS), random.chance(0.1) ? "all" : "majority"] as const;
       const call = random.pick([
         () => this.#write(site, node, id, replicas, CALL_MS),
+        () => this.#write(site, node, id, replicas, CALL_MS),
         () => this.#read(site, node, id, replicas, CALL_MS),
         () => this.#read(site, node, id, replicas, CALL_MS),
-        async () => this.count(await this.#stock.trade(site, random, CALL_MS), site.name),
+        trade,
+        trade,
       ]);
       this.run(call());
       await sleep(random.between(20, 500));
@@ -190,6 +193,8 @@ class MajorityWorld extends MembershipWorld {
   }
 
   async #damage(site: Site): Promise<void> {
+    for (let waited = 0; waited < 1000 && !this.#isSettled(); waited += 100) await sleep(100);
+    if (this.#isCalm) return;
     if (!this.#mayShrink() || this.#leaves > 0 || !this.#isSettled() || votesOf(site)?.isLevel !== true) return;
     if (this.banned.has(site.name)) return;
     this.#damaged = site;
@@ -197,6 +202,8 @@ class MajorityWorld extends MembershipWorld {
     site.kill();
     site.addPeers(...this.staying().filter((other) => other !== site && !other.isEphemeral));
     this.count(await this.#losses.damage(site), site.name);
+    // It may meet only members that lack what it has lost.
+    if (this.random.chance(0.7)) this.run(this.#split());
     await this.start(site);
   }
 

@@ -17,14 +17,10 @@ const counts = orMap(gCounter);
 const options = { types: [counts], rosters: { shop: ["a", "b", "c"] } };
 
 describe("a roster", () => {
-  it("is needed for majority, all and collect", async () => {
+  it("is needed for collect", async () => {
     await using grove = new Grove();
     const node = await grove.start("a", [], { types: [counts] });
     const group = await node.open(["shop", 1], counts);
-    const write = (replicas: "majority" | "all") => () =>
-      group.mutate((g) => g.at("x").increment(1), { ack: { replicas } });
-    expect(write("majority")).toThrow(expect.objectContaining({ code: "NO_MEMBERSHIP" }));
-    expect(write("all")).toThrow(expect.objectContaining({ code: "NO_MEMBERSHIP" }));
     await expect(node.collect(["shop", 1])).rejects.toMatchObject({ code: "NO_MEMBERSHIP" });
     expect(group.value()).toEqual({});
   });

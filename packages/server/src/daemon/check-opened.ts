@@ -1,4 +1,5 @@
 // Finds what only an open storage shows: an emptied database, or an empty store where a volume should be mounted.
+import { doubtStoredVote } from "@coppice/replication/internal";
 import { type Domains, hasGroups } from "@coppice/storage";
 import { type Layout, homeOf, isSameStorage, isShared, readLayout, storageOf } from "./layout.ts";
 import { type Subject, missingStorage, notInSettings, storedElsewhere } from "./placement-errors.ts";
@@ -13,6 +14,8 @@ export async function checkOpened(
   if (!isFresh(undefined) && (await isEmptied(data, layout, storage)))
     throw missingStorage(undefined, storage.adapter("").name);
   for (const domain of await storage.placement.read()) {
+    // A voter that gives up the groups of a domain lacks writes that it has confirmed.
+    if (isFresh(domain) && (await storage.placement.check(domain)) !== undefined) await doubtStoredVote(storage);
     storage.placement.setFresh(domain, isFresh(domain));
     const found = await storage.placement.check(domain);
     if (found?.kind === "missing") throw missingStorage(domain, found.place);

@@ -21,7 +21,7 @@ import {
 } from "@coppice/storage";
 import { openStorage } from "@coppice/storage/registry";
 import { digestOf } from "@coppice/replication";
-import { type SpaceRecord, isStoredCopying, contentRules, readSpaceRecords } from "@coppice/replication/internal";
+import { type SpaceRecord, doubtStoredVote, isStoredCopying, contentRules, readSpaceRecords } from "@coppice/replication/internal";
 import { resolve } from "node:path";
 import { damageText } from "../damage-text.ts";
 import { ServerError } from "../error.ts";
@@ -248,6 +248,7 @@ export async function importDirectory(
   try {
     // The groups may be those of a cluster.
     if (uri === undefined || (await readLayout(data)) !== undefined) await endSolitude(data);
+    await doubtStoredVote(storage);
     const { overwrite = false, renew = false, ...rest } = options;
     const replacing = overwrite ? { overwrite: { digest: digestOf } } : {};
     const renewing = renew ? { renew: { digest: digestOf } } : {};

@@ -16,6 +16,7 @@ function members(...others: Partial<Member>[]): Member[] {
     version: "1",
     clockOffsetMs: 3,
     takesIntroductions: true,
+    votes: true,
   } as const;
   return [{ state: "self", clockOffsetMs: null } as const, ...others].map((one, index) => ({
     ...base,

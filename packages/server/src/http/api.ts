@@ -15,7 +15,7 @@ import type { Member, UnreachedMember } from "../members/member.ts";
 import type { Operation } from "./groups/operations.ts";
 
 /** The values of the header `Node-Avoid`. */
-export type Avoidance = "removed" | "draining" | "unready" | "cut-off";
+export type Avoidance = "removed" | "draining" | "unready" | "cut-off" | "outside-roster";
 
 /** `GET /v1/status` */
 export interface StatusBody {
@@ -305,6 +305,8 @@ export interface VerificationBody {
   readonly different: readonly VerifiedGroupBody[];
   /** Members that were not compared with, by name or peer id. */
   readonly unlinked?: readonly string[];
+  /** Linked members that did not respond in time, by name or peer id. */
+  readonly silent?: readonly string[];
   /** How many groups the node had yet to fetch when it began, if any. */
   readonly unfetched?: number;
   /** Present if the node has other members, and none of them took part. */

@@ -18,6 +18,8 @@ export interface Member {
   readonly clockOffsetMs: number | null;
   /** Whether it admits peers that were added or invited elsewhere. */
   readonly takesIntroductions: boolean | null;
+  /** Whether it is a voter, which counts for `majority` and `all` in domains without a roster. */
+  readonly votes: boolean;
   readonly ephemeral?: true;
 }
 

@@ -30,6 +30,7 @@ import {
 } from "./member-records.ts";
 import { MissedWrites } from "./missed-writes.ts";
 import { hashRosters, rosterDifferences, strangersIn } from "./roster-problems.ts";
+import { Silences } from "./silences.ts";
 import type { TokenExchange } from "./token-exchange.ts";
 
 const UPDATE_MS = 1000;
@@ -63,6 +64,7 @@ export class Members implements AsyncDisposable {
   readonly #records: MemberRecords;
   readonly #missed: MissedWrites;
   readonly #handovers: Handovers;
+  readonly #silences = new Silences();
   #states = new Map<string, { readonly state: MemberState; readonly since: number }>();
   /** When each problem is due for its notice. */
   #noticesDue = new Map<string, number>();
@@ -151,6 +153,7 @@ export class Members implements AsyncDisposable {
         version: report?.version ?? null,
         clockOffsetMs: offsets.get(peer) ?? null,
         takesIntroductions: report?.takesIntroductions ?? null,
+        votes: this.#voters.includes(peer),
         ...(this.#isEphemeral(peer) && { ephemeral: true }),
       };
     });
@@ -220,9 +223,10 @@ export class Members implements AsyncDisposable {
    * writes. Throws `NOT_FOUND`, `INVALID_REQUEST`.
    */
   async remove(given: string, isForced: boolean, signal: AbortSignal = NEVER): Promise<HandoverOutcome> {
-    // A member that has left is not listed, but is still admitted.
-    if (!this.#states.has(given) && (this.#isGone(given) || this.#isEphemeral(given)))
-      return await this.#remove({ peer: given, name: "" }, signal);
+    // A member that has left is not listed, but is still admitted. The guard may also miss one that was removed before.
+    const hasVoted = this.#internals.membership.votes?.list.seatOf(given) !== undefined;
+    if (!this.#states.has(given) && (hasVoted || this.#isGone(given) || this.#isEphemeral(given)))
+      return await this.#remove({ peer: given, name: "" }, isForced, signal);
     const member = this.find(given);
     if (member.state === "self") throw invalid("a node cannot remove itself: run this on another member");
     const reached = this.#reached(member.peer);
@@ -235,12 +239,25 @@ export class Members implements AsyncDisposable {
         `this node reaches ${names} only through ${displayName(member)}: link them first ("coppice members add" with the address, on both sides), or use --force`,
       );
     }
-    return await this.#remove(member, signal);
+    return await this.#remove(member, isForced, signal);
   }
 
-  async #remove(member: Pick<Member, "peer" | "name">, signal: AbortSignal): Promise<HandoverOutcome> {
+  async #remove(member: Pick<Member, "peer" | "name">, isForced: boolean, signal: AbortSignal): Promise<HandoverOutcome> {
     const { peer, name } = member;
-    const outcome = await this.#handovers.before(peer, signal, () => this.#options.admission.ban(peer, name));
+    const { votes } = this.#internals.membership;
+    const checkGuard = (): void => {
+      if (isForced || !this.#voters.includes(peer) || votes?.lacking(peer).length === 0) return;
+      throw invalid(
+        `no majority of the voters would remain without ${displayName(member)}: run "coppice leave" on it, or make sure that it has stopped, and use --force`,
+      );
+    };
+    checkGuard();
+    const outcome = await this.#handovers.before(peer, signal, async () => {
+      // Another removal may have come during the handover.
+      checkGuard();
+      await this.#options.admission.ban(peer, name);
+      await this.#internals.removeVoter(peer, isForced);
+    });
     this.#update();
     if (outcome !== "complete")
       this.#internals.warn("handover-incomplete", describeStranded(displayName(member), outcome));
@@ -266,6 +283,10 @@ export class Members implements AsyncDisposable {
     throw invalid(
       `${displayName(first)} reaches ${names.join(", ")} only through this node: link them first ("coppice members add" with the address, on both sides), or use --force`,
     );
+  }
+
+  get #voters(): readonly string[] {
+    return this.#internals.membership.votes?.list.voters ?? [];
   }
 
   #isGone(peer: string): boolean {
@@ -329,6 +350,7 @@ export class Members implements AsyncDisposable {
       this.#node.id,
       ...configured.flatMap((given) => peerIdOf(given) ?? []),
       ...admission.admitted().map(({ peer }) => peer),
+      ...this.#voters,
       // Pages listen nowhere; they come and go, and nobody misses them.
       ...peers.filter(({ addresses }) => addresses.length > 0).map(({ id }) => id),
     ]);
@@ -346,6 +368,7 @@ export class Members implements AsyncDisposable {
       own.report = { ...report, seq: Math.max(Date.now(), report.seq + 1) };
       roll.decided();
     }
+    this.#silences.note(peers);
     this.#updateStates(linked);
   }
 
@@ -362,7 +385,7 @@ export class Members implements AsyncDisposable {
       const [state, known] = [stateOf(record.peer), former.get(record.peer)];
       // Its absence is no fault.
       if (state === "missing" && this.#isEphemeral(record.peer)) continue;
-      record.missingSince = state === "missing" ? (record.missingSince ?? lastLinkedAt(known)) : undefined;
+      record.missingSince = state === "missing" ? (record.missingSince ?? this.#silences.take(record.peer) ?? lastLinkedAt(known)) : undefined;
       this.#states.set(
         record.peer,
         known?.state === state ? known : { state, since: record.missingSince ?? Date.now() },

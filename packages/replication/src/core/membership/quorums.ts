@@ -61,7 +61,7 @@ export class Quorums {
     const members = candidates(founding).length + Number(votes.mayVote);
     if (members > VOTERS_MAX) return `the cluster has no voters yet, and over ${VOTERS_MAX} members; ${ROSTER}`;
     const isHopeless = members === 0 && !founding.expectsCluster;
-    return isHopeless ? `no lasting member that replicates everything is known; connect one, or ${ROSTER}` : undefined;
+    return isHopeless ? `no known member is lasting, replicates everything and listens; connect one, or ${ROSTER}` : undefined;
   }
 
   /** The own copy counts if this member is level now: it has the write before any later list, and all that a reader needs of it. */

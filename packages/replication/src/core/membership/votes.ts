@@ -34,6 +34,8 @@ export interface VotesEffects {
   /** A number that rises with each loss that the storage reports. */
   losses(): number;
   namedPeers(): readonly string[];
+  /** Whether other members can dial this one. */
+  isListening(): boolean;
 }
 
 export interface VotesEnvironment extends LevellingEnvironment {
@@ -200,7 +202,9 @@ export class Votes {
   }
 
   get mayVote(): boolean {
-    return this.#isFull && !["leaving", "left", "removed"].includes(this.#own.phase);
+    // A page listens nowhere. It comes and goes, and later voters could not link with it.
+    const isReachable = this.#effects.isListening() || this.#own.known.ids.size + this.#linked.size === 0;
+    return this.#isFull && isReachable && !["leaving", "left", "removed"].includes(this.#own.phase);
   }
 
   get #isFull(): boolean {

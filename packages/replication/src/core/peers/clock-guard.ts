@@ -69,6 +69,7 @@ export class ClockGuard {
   /** Takes the time in a peer's heartbeat. */
   heard(peer: Peer, now: number): void {
     peer.heartbeatTime = now;
+    peer.heardAt = Math.floor(this.#core.wallNow());
     if (this.#mayBeLate(peer, now)) return;
     peer.clockAheadMs = now - this.#core.wallNow();
     if (now < CLOCK_EPOCH_MS) this.#reset.add(peer);

@@ -7,6 +7,7 @@ import type { Group, GroupView } from "../directory/group.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { Section } from "../directory/section.ts";
 import type { Dependency } from "../events/run.ts";
+import type { GroupRef } from "../wire/messages.ts";
 import type { CoreEnvironment } from "./core-environment.ts";
 import { describe } from "./sync-watch.ts";
 import { TransferWatch } from "./transfer-watch.ts";
@@ -67,6 +68,8 @@ export class PeerDifferences {
   readonly #core: CoreEnvironment;
   readonly #differences = new Map<PeerId, Map<string, Difference>>();
   readonly #departed = new Map<PeerId, readonly Lead[]>();
+  /** By group key, the groups that a peer has with another type. They cause no `Difference`, because no vector is accepted. */
+  readonly #otherTypes = new WeakMap<Peer, Map<string, GroupRef>>();
   readonly #comparedAt = new Map<string, number>();
 
   constructor(core: CoreEnvironment) {
@@ -97,8 +100,30 @@ export class PeerDifferences {
     });
   }
 
+  /** A peer has a group with another type. */
+  conflicts(peer: Peer, theirs: GroupRef): void {
+    const others = this.#otherTypes.get(peer) ?? new Map<string, GroupRef>();
+    if (others.size < DIFFERENCES_MAX) this.#otherTypes.set(peer, others.set(theirs.key, theirs));
+  }
+
+  /** The groups with content of which a linked peer has another type. A deletion ends that. */
+  typeConflicts(): GroupView[] {
+    const { peers, groups } = this.#core;
+    const found = new Map<string, GroupView>();
+    for (const peer of peers.members.values()) {
+      const others = this.#otherTypes.get(peer);
+      for (const { key, epoch, type } of others?.values() ?? []) {
+        const group = groups.view(key);
+        if (group?.epoch !== epoch || group.typeName === type) others?.delete(key);
+        else if (!group.isEmpty) found.set(key, group);
+      }
+    }
+    return [...found.values()];
+  }
+
   /** A peer told its vector of a group, in this node's epoch. */
   told(peer: Peer, group: Group, vector: VersionVector): void {
+    this.#otherTypes.get(peer)?.delete(group.key);
     const isBehind = !group.vector.includes(vector);
     if (!isBehind && vector.includes(group.vector)) return this.equal(peer, group);
     const difference = this.#difference(peer, group);

@@ -79,6 +79,7 @@ export class MessageFilter {
   onConflict(peer: Peer, ref: GroupRef): void {
     const ours = this.#core.groups.get(ref.key)?.typeName ?? "unknown";
     const message = `group ${formatGroupId(decodeGroupKey(ref.key))} is of type ${ours} here and ${ref.type} there; delete it on one side`;
+    this.#core.watch.differences?.conflicts(peer, ref);
     this.#core.notice("TYPE_CONFLICT", message, { peer: peer.id, group: decodeGroupKey(ref.key) });
   }
 

@@ -362,7 +362,7 @@ export interface VotersMessage {
   readonly kind: "voters";
   /** Whether the receiver is to send its own. */
   readonly isQuestion: boolean;
-  /** Whether the sender is lasting, replicates everything, and stays. */
+  /** Whether the sender is lasting, replicates everything, listens, and stays. */
   readonly mayVote: boolean;
   readonly isLevel: boolean;
   readonly stamp: number;

@@ -1,7 +1,7 @@
 // The conditions of a node that come from single groups.
 import { formatGroupId } from "@coppice/storage";
 import type { Core } from "../../core/core.ts";
-import type { Group } from "../../core/directory/group.ts";
+import type { Group, GroupView } from "../../core/directory/group.ts";
 import { isMemoryShort } from "../../error.ts";
 import { type Condition, causeOf } from "./condition.ts";
 
@@ -26,7 +26,10 @@ export function* groupConditions(core: Core): Generator<Condition> {
   }
   const stuck = new Set([...core.active].filter((group) => core.watch.lag(group).isStuck));
   for (const { group, isStuck } of core.watch.differences?.lags() ?? []) if (isStuck) stuck.add(group);
-  if (stuck.size > 0) yield { kind: "stuck", ...about([...stuck], "stopped converging with a peer") };
+  const conflicts = core.watch.differences?.typeConflicts() ?? [];
+  const all = new Map([...conflicts, ...stuck].map((group) => [group.key, group]));
+  const cause = conflicts[0] ? `; ${formatGroupId(conflicts[0].id)} has another type there, so delete it and write it again` : "";
+  if (all.size > 0) yield { kind: "stuck", ...about([...all.values()], `stopped converging with a peer${cause}`) };
 }
 
 export function damageOf({ phase, failure, isDegraded }: Group): Condition["damage"] {
@@ -35,7 +38,7 @@ export function damageOf({ phase, failure, isDegraded }: Group): Condition["dama
   return isDegraded ? "incomplete" : undefined;
 }
 
-function about(groups: readonly Group[], problem: string): Omit<Condition, "kind"> {
+function about(groups: readonly GroupView[], problem: string): Omit<Condition, "kind"> {
   return {
     message: `${groups.length} ${groups.length === 1 ? "group" : "groups"} ${problem}`,
     blocksReadiness: false,

@@ -13,11 +13,14 @@ export function checkDomain({ domains }: ResolvedNodeOptions, id: GroupId): void
   throw invalid(`group ${formatGroupId(id)}: this node replicates the domains ${known} only; add that of the group`);
 }
 
+/** The refusal of a write that a node of the roster would take. */
+export class OutsideRosterError extends ReplicationError {}
+
 /** Throws `NO_MEMBERSHIP` where a domain has a roster that does not name a node. */
 export function checkMember({ rosters }: ResolvedNodeOptions, domain: string, self: PeerId): void {
   if (rosters.size === 0 || rosters.get(domain)?.includes(self) !== false) return;
   const message = `the roster of domain ${JSON.stringify(domain)} does not name this node: name it on every node, before it writes`;
-  throw new ReplicationError("NO_MEMBERSHIP", message);
+  throw new OutsideRosterError("NO_MEMBERSHIP", message);
 }
 
 /** Throws `NO_MEMBERSHIP` if one of `members` has written to a group whose roster does not name it. */

@@ -110,6 +110,7 @@ function effectsOf(driver: Driver, copy: JsonFile, standings: JsonFile, voters: 
         driver.core.flush();
       });
     },
+    isListening: () => (transport?.addresses().length ?? 0) > 0,
     isBanned: (id) => transport?.bans?.isBanned?.(id) === true,
     losses: () =>
       (driver.storage.lossRecords?.() ?? []).reduce(

@@ -41,17 +41,18 @@ function listCommand(parent: Command, { streams }: CliContext): void {
   withConnection(command).action(async (options: ClientOptions) => {
     const { members, rosterProblems } = await (await connect(options)).request<MembersBody>("GET", "/v1/members");
     if (options.json === true) for (const member of members) streams.out(jsonLine(member));
-    else streams.out(table(["NAME", "STATE", "SINCE", "BEHIND", "VERSION", "PEER"], members.map(rowOf)));
+    else streams.out(table(["NAME", "STATE", "VOTES", "SINCE", "BEHIND", "VERSION", "PEER"], members.map(rowOf)));
     for (const message of rosterProblems) streams.err(warningLine("ROSTER_MISMATCH", message, options));
     if (members.some(isMissing)) throw membersMissing(members.filter(isMissing).map(displayName));
   });
 }
 
-function rowOf({ name, state, since, behindGroups, version, peer, ephemeral }: Member): string[] {
+function rowOf({ name, state, votes, since, behindGroups, version, peer, ephemeral }: Member): string[] {
   const behind = behindGroups === null ? "-" : counted(behindGroups, "group");
   return [
     name || "-",
     ephemeral ? `${state} (ephemeral)` : state,
+    votes ? "yes" : "no",
     since.replace(/\.\d+/, ""),
     behind,
     version ?? "-",
@@ -89,7 +90,7 @@ function removeCommand(parent: Command, { streams }: CliContext): void {
       "Takes over the writes of a member, and removes it on all nodes, regardless of their --peer, --allow and --allow-any. Warns if writes may remain only there.",
     )
     .argument(...MEMBER)
-    .option("--force", "even if other members are reachable only through it")
+    .option("--force", "even if other members are reachable only through it, or no majority of the voters remains")
     .addHelpText("after", "\nExample:\n  $ coppice members remove berlin --data ./a");
   withConnection(command).action(async (member: string, options: ClientOptions & { readonly force?: true }) => {
     const client = await connect(options);

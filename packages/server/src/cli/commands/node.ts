@@ -387,6 +387,7 @@ function describeVerification(report: VerificationBody): string {
       if (verdict !== "equal") lines.push(`${printable(id)}: ${verdict} at ${peer}`);
     }
   }
+  if (report.silent !== undefined) lines.push(`no response from ${printable(report.silent.join(", "))}`);
   if (unfetched > 0) lines.push(`this node had yet to fetch ${counted(unfetched, "group")}`);
   return `${lines.join("\n")}\n${left}`;
 }

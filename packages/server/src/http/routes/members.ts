@@ -25,6 +25,7 @@ const lastingSchema = exactObject({
   version: { type: ["string", "null"] },
   clockOffsetMs: { type: ["number", "null"], description: "Its clock minus this node's" },
   takesIntroductions: { type: ["boolean", "null"], description: "Whether it admits peers that were added elsewhere" },
+  votes: { type: "boolean", description: "Whether it counts for `majority` and `all` in domains without a roster" },
 });
 
 const memberSchema = {
@@ -51,7 +52,7 @@ const addSchema = {
 } as const;
 
 const removeQuery = partialObject({
-  force: { type: "string", enum: ["true", "false"], description: "Also when others are reached only through it" },
+  force: { type: "string", enum: ["true", "false"], description: "Also when others are reached only through it, or no majority of the voters remains" },
 });
 
 const params = exactObject({ member: { type: "string", description: "Its name or its peer id" } });

@@ -45,6 +45,7 @@ const responseSchema = {
     groups: { type: "integer" },
     peers: { type: "integer", description: "Linked peers" },
     unlinked: { type: "array", items: { type: "string" }, description: "Members that were not compared with, if any" },
+    silent: { type: "array", items: { type: "string" }, description: "Linked members that did not respond, if any" },
     unfetched: { type: "integer", description: "Groups that this node had yet to fetch when it began, if any" },
     reachedNone: { const: true, description: "Present if there are other members, and none of them took part" },
     equal: { type: "integer", description: "Groups for which every linked peer has the same content" },
@@ -98,6 +99,7 @@ async function verifyAll(
 ): Promise<VerificationBody> {
   const divergent: VerifiedGroupBody[] = [];
   const different: VerifiedGroupBody[] = [];
+  const silent = new Set<string>();
   const linked = new Set(node.peers().map(({ id }) => id));
   const internals = new NodeInternals(node);
   const unfetched = only === undefined ? internals.backlog().groups : 0;
@@ -117,7 +119,7 @@ async function verifyAll(
   const work = async (): Promise<void> => {
     for (let group = waiting.pop(); group !== undefined; group = waiting.pop()) {
       signal.throwIfAborted();
-      const body = await verifyOne(node, group, timeoutMs, signal);
+      const body = await verifyOne(node, group, timeoutMs, signal, silent);
       const verdicts = Object.values(body.peers);
       isAnswered ||= verdicts.length > 0;
       if (verdicts.includes("divergent")) divergent.push(body);
@@ -139,23 +141,31 @@ async function verifyAll(
     divergent,
     different: different.slice(0, LISTED_MAX),
     ...(reachedNone && { reachedNone }),
+    ...(silent.size > 0 && { silent: Array.from(silent, (peer) => nameOf(members, peer)) }),
     ...(unfetched > 0 && { unfetched }),
     ...(unlinked.length > 0 && { unlinked: unlinked.map(displayName) }),
   };
 }
 
-/** A group that cannot be compared does not stop the others. */
+function nameOf(members: RouteContext["members"], peer: string): string {
+  return displayName(members?.list().find((member) => member.peer === peer) ?? { peer, name: "" });
+}
+
+/** A group that cannot be compared does not stop the others. The peers that do not respond are added to `silent`. */
 async function verifyOne(
   node: Node,
   group: GroupId,
   timeoutMs: number,
   signal: AbortSignal,
+  silent: Set<string>,
 ): Promise<VerifiedGroupBody> {
   const id = formatGroupId(group);
   try {
-    const asked = node.members(group).length - 1;
+    const asked = node.members(group).filter((peer) => peer !== node.id);
     const { digest, peers } = await node.verify(group, { timeoutMs, signal });
-    return { id, digest, peers: Object.fromEntries(peers), ...(peers.size < asked && { code: "TIMEOUT" }) };
+    if (new NodeInternals(node).hasTypeConflict(group)) return { id, digest, peers: Object.fromEntries(peers), code: "TYPE_CONFLICT" };
+    for (const peer of asked) if (!peers.has(peer)) silent.add(peer);
+    return { id, digest, peers: Object.fromEntries(peers), ...(peers.size < asked.length && { code: "TIMEOUT" }) };
   } catch (error) {
     signal.throwIfAborted();
     return { id, digest: node.group(group)?.digest ?? "", peers: {}, code: toProblem(error).code };

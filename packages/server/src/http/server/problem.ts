@@ -2,9 +2,11 @@
 import type { CollectionError, CollectionErrorCode } from "@coppice/collections";
 import { CrdtError, type CrdtErrorCode } from "@coppice/crdt";
 import { ReplicationError, type ReplicationErrorCode } from "@coppice/replication";
+import { OutsideRosterError } from "@coppice/replication/internal";
 import { StorageError, type StorageErrorCode } from "@coppice/storage";
 import type { FastifyError } from "fastify";
 import { ServerError, type ServerErrorCode } from "../../error.ts";
+import type { Avoidance } from "../api.ts";
 import { describeSchemaErrors } from "./schema-errors.ts";
 
 /** The body of every response that is an error. */
@@ -139,6 +141,12 @@ export function toProblem(error: unknown): Problem {
   }
   const fastify = error as Partial<FastifyError>;
   return fromFastify(fastify) ?? problem("INTERNAL", "the server failed; its log has the cause");
+}
+
+/** The header `Node-Avoid` for the refusal of a request that another node would take. */
+export function avoidanceFor(error: unknown): Avoidance | undefined {
+  if (error instanceof RequestFailure) return avoidanceFor(error.cause);
+  return error instanceof OutsideRosterError ? "outside-roster" : undefined;
 }
 
 function knownError(error: unknown): { code: ErrorCode; message: string } | undefined {
