@@ -38,6 +38,19 @@ test.for([false, true])("a node that is cut off gets no further call, with batch
   expect((await a.call("GET", "/v1/groups/none", { token: "wrong" })).headers["node-avoid"]).toBe("cut-off");
 });
 
+test.for([false, true])("writes move on from a node outside their roster, with batch %s", async (batch) => {
+  const network = createMemoryNetwork();
+  const start = (name: string) => serve({}, { transport: network.transport(name), rosters: { "": ["b"] } });
+  const [a, b] = [await start("a"), await start("b")];
+  await a.node.connect("memory:/b");
+  await expect.poll(() => avoidanceAt(a)).toBeUndefined();
+  const refusal = await a.call("POST", "/v1/groups/m/operations", { body: set("x", 1) });
+  expect(refusal).toMatchObject({ status: 409, headers: { "node-avoid": "outside-roster" } });
+  const client = createHttpClient({ urls: [a.gateway.url, b.gateway.url], token: TOKEN, batch });
+  await Promise.all(["x", "y", "z"].map((key) => client.write("m", set(key, 1))));
+  expect(await valueAt(b)).toEqual({ x: 1, y: 1, z: 1 });
+});
+
 test("a quorum read that times out is repeated at the next node", async () => {
   const { client, silence } = await cluster({
     fetch: (url, options) => fetch(url.replace("consistency", "timeoutMs=2000&consistency"), options),
@@ -205,7 +218,7 @@ test.for([
 test.for([false, true])("quorum reads, conditions, deletion and listing, with batch %s", async (batch) => {
   const { client } = await cluster({ batch });
   const [{ digest }] = await Promise.all([client.read("m", { consistency: 2 }), client.read("m", { consistency: 1 })]);
-  await expect(client.read("m", { consistency: "majority" })).rejects.toMatchObject({ code: "NO_MEMBERSHIP" });
+  expect(await client.read("m", { consistency: "majority" })).toMatchObject({ digest });
   const failed = { code: "PRECONDITION_FAILED", applied: false };
   const rivals = [1, 2].map((value) => client.write("m", set("k", value), { ifMatch: digest }));
   expect(await Promise.allSettled(rivals)).toEqual(

@@ -114,7 +114,7 @@ test(
     // Both name the founder in their settings, and one of them was away.
     await bob.stop();
     await bob.start(ofBob);
-    await expect.poll(() => bob.run("members")).toMatch(/cat missing \S+ 2 groups.*exit 8/s);
+    await expect.poll(() => bob.run("members")).toMatch(/cat missing \S+ \S+ 2 groups.*exit 8/s);
     await cat.start(ofCat);
     await cat.lists("cat self", "bob linked");
     await bob.lists("bob self", "cat linked");

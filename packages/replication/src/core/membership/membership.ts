@@ -221,7 +221,7 @@ export class Membership {
     this.known.add(peer.id);
     this.departed.returned(peer);
     this.standings?.greet(peer);
-    this.votes?.quorums.greet(peer);
+    this.votes?.quorums.note(peer);
     this.votes?.advance();
   }
 

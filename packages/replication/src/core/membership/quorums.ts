@@ -24,10 +24,10 @@ export class Quorums {
     [this.#votes, this.#self, this.#linked, this.#known] = [votes, self, linked, known];
   }
 
-  /** Both hellos are known. */
-  greet({ id, knowsVoters, hello }: Peer): void {
-    this.#outdated.delete(id);
-    if (knowsVoters !== true && hello?.domains === undefined) this.#outdated.add(id);
+  /** Remembers the release of a peer beyond its link. */
+  note({ id, knowsVoters, hello }: Peer): void {
+    if (knowsVoters === true) this.#outdated.delete(id);
+    else if (knowsVoters === false && hello !== undefined && hello.domains === undefined) this.#outdated.add(id);
   }
 
   /** For a call that begins now. Throws `NO_MEMBERSHIP`. */
@@ -54,6 +54,7 @@ export class Quorums {
     const hasVoters = votes.list.voters.length > 0;
     const counts = (id: PeerId): boolean =>
       this.#known.isLasting(id) && (this.#linked.has(id) || (!hasVoters && this.#known.ids.has(id)));
+    for (const peer of this.#linked.values()) this.note(peer);
     const outdated = [...this.#outdated].filter(counts).join(", ");
     if (outdated !== "") return `release 0.6.0 runs on ${outdated}; upgrade all members, or ${ROSTER}`;
     if (hasVoters) return undefined;

@@ -311,7 +311,7 @@ export class Replica<Value, Mutator extends View, View = Mutator> implements Dis
    * Resolves once this replica has everything that the members in `from` had acknowledged when they were asked. A
    * majority read on any member therefore sees every earlier majority write.
    *
-   * Rejects with `NO_MEMBERSHIP` for `"majority"` or `"all"` without a roster; with `TIMEOUT` after `timeoutMs` (10 000
+   * Rejects with `NO_MEMBERSHIP` for `"majority"` or `"all"` if no voters can be counted; with `TIMEOUT` after `timeoutMs` (10 000
    * by default); with `INVALID_OPTIONS`, `CLOSED` or `GROUP_DELETED`; and on abort with the signal's reason.
    */
   readBarrier(options: ReadBarrierOptions): Promise<void> {

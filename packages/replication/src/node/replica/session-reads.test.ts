@@ -167,9 +167,7 @@ describe("reads from members", () => {
       code: "TIMEOUT",
       message: expect.stringContaining("1 answered: b"),
     });
-    for (const from of ["majority", "all"] as const) {
-      await expect(open.readBarrier({ from })).rejects.toMatchObject({ code: "NO_MEMBERSHIP" });
-    }
+    await open.readBarrier({ from: "majority" });
     for (const from of [0, -1, 0.5, "most" as never]) {
       await expect(open.readBarrier({ from })).rejects.toMatchObject({ code: "INVALID_OPTIONS" });
     }

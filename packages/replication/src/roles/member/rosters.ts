@@ -33,6 +33,6 @@ export function checkWriters(
   const outsiders = members.filter((peer) => !roster.includes(peer) && actorsOf(vector, [peer]).length > 0);
   if (outsiders.length === 0) return;
   const named = [...new Set(outsiders)].slice(0, 3).join(", ");
-  const message = `group ${formatGroupId(id)} holds events of members (${named}) that the roster of domain ${JSON.stringify(domain)} does not name: name every node that has ever written there, or remove those that are gone with "coppice members remove" or forgetMember on every member`;
+  const message = `group ${formatGroupId(id)} holds events of members (${named}) that the roster of domain ${JSON.stringify(domain)} does not name: name every node that has ever written there, or remove those that are gone with "coppice members remove" or forgetMember`;
   throw new ReplicationError("NO_MEMBERSHIP", message);
 }

@@ -72,7 +72,7 @@ test("reads and writes by majority and by number", async () => {
     body: { code: "INVALID_REQUEST" },
   });
   await increment(a, "other");
-  expect(await read(a, "other", "?consistency=all")).toMatchObject({ status: 409, body: { code: "NO_MEMBERSHIP" } });
+  expect(await read(a, "other", "?consistency=all")).toMatchObject({ status: 200, body: { value: 1 } });
 });
 
 describe("a session that has used more groups than its token holds", { tags: "deep" }, () => {
