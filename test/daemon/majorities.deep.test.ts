@@ -12,7 +12,11 @@ async function join(host: Daemon, name: string): Promise<Daemon> {
 function untilVoters(at: Daemon, names: string): Promise<void> {
   return until(async () => {
     const rows = (await ask(at, "members")).matchAll(/^(\w+) +(?:self|linked) +yes /gm);
-    return Array.from(rows, ([, name]) => name).toSorted().join() === names;
+    return (
+      Array.from(rows, ([, name]) => name)
+        .toSorted()
+        .join() === names
+    );
   });
 }
 

@@ -15,12 +15,48 @@ const ofFeeds = (...about: Parameters<typeof bug>): PlantedBug => ({ ...bug(...a
 const ofVoters = (...about: Parameters<typeof bug>): PlantedBug => ({ ...bug(...about), isOfMajorities: true });
 
 export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
-  ofVoters("a voter levels without fetching", "majority read", "core/membership/votes", "!levelling.heard.has(id)", "false"),
-  ofVoters("a voter stays level when the voters change", "majority read", "core/membership/votes", "this.list.stamp !== stamp", "false"),
-  ofVoters("a voter stays level after a loss", "majority read", "core/membership/votes", "this.#losses > former", "false"),
-  ofVoters("the guard passes any voters", "majority read", "core/membership/voter-list", "2 * out.length < counted.length", "true"),
-  ofVoters("a sale ignores the other sales", "oversold", "roles/member/sales/seller", "stock.value() + reservation.amount", "reservation.amount"),
-  ofVoters("a failed sale is not given back", "stranded", "roles/member/sales/seller", "amount > 0 && this.#holds(reservation)", "false"),
+  ofVoters(
+    "a voter levels without fetching",
+    "majority read",
+    "core/membership/votes",
+    "!levelling.heard.has(id)",
+    "false",
+  ),
+  ofVoters(
+    "a voter stays level when the voters change",
+    "majority read",
+    "core/membership/votes",
+    "this.list.stamp !== stamp",
+    "false",
+  ),
+  ofVoters(
+    "a voter stays level after a loss",
+    "majority read",
+    "core/membership/votes",
+    "this.#losses > former",
+    "false",
+  ),
+  ofVoters(
+    "the guard passes any voters",
+    "majority read",
+    "core/membership/voter-list",
+    "2 * out.length < counted.length",
+    "true",
+  ),
+  ofVoters(
+    "a sale ignores the other sales",
+    "oversold",
+    "roles/member/sales/seller",
+    "stock.value() + reservation.amount",
+    "reservation.amount",
+  ),
+  ofVoters(
+    "a failed sale is not given back",
+    "stranded",
+    "roles/member/sales/seller",
+    "amount > 0 && this.#holds(reservation)",
+    "false",
+  ),
   ofFeeds(
     "a feed reads no stored group at its start",
     "feed",

@@ -21,7 +21,13 @@ import {
 } from "@coppice/storage";
 import { openStorage } from "@coppice/storage/registry";
 import { digestOf } from "@coppice/replication";
-import { type SpaceRecord, doubtStoredVote, isStoredCopying, contentRules, readSpaceRecords } from "@coppice/replication/internal";
+import {
+  type SpaceRecord,
+  doubtStoredVote,
+  isStoredCopying,
+  contentRules,
+  readSpaceRecords,
+} from "@coppice/replication/internal";
 import { resolve } from "node:path";
 import { damageText } from "../damage-text.ts";
 import { ServerError } from "../error.ts";

@@ -242,7 +242,11 @@ export class Members implements AsyncDisposable {
     return await this.#remove(member, isForced, signal);
   }
 
-  async #remove(member: Pick<Member, "peer" | "name">, isForced: boolean, signal: AbortSignal): Promise<HandoverOutcome> {
+  async #remove(
+    member: Pick<Member, "peer" | "name">,
+    isForced: boolean,
+    signal: AbortSignal,
+  ): Promise<HandoverOutcome> {
     const { peer, name } = member;
     const { votes } = this.#internals.membership;
     const checkGuard = (): void => {
@@ -385,7 +389,10 @@ export class Members implements AsyncDisposable {
       const [state, known] = [stateOf(record.peer), former.get(record.peer)];
       // Its absence is no fault.
       if (state === "missing" && this.#isEphemeral(record.peer)) continue;
-      record.missingSince = state === "missing" ? (record.missingSince ?? this.#silences.take(record.peer) ?? lastLinkedAt(known)) : undefined;
+      record.missingSince =
+        state === "missing"
+          ? (record.missingSince ?? this.#silences.take(record.peer) ?? lastLinkedAt(known))
+          : undefined;
       this.#states.set(
         record.peer,
         known?.state === state ? known : { state, since: record.missingSince ?? Date.now() },

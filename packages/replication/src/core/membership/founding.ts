@@ -20,7 +20,9 @@ export interface FoundingEnvironment {
 export function candidates({ own, linked, toldBy }: FoundingEnvironment): PeerId[] {
   const mayVote = (id: PeerId): boolean => {
     const peer = linked.get(id);
-    return peer === undefined || (!peer.isPartial && peer.hello?.domains === undefined && toldBy(id)?.mayVote !== false);
+    return (
+      peer === undefined || (!peer.isPartial && peer.hello?.domains === undefined && toldBy(id)?.mayVote !== false)
+    );
   };
   return [...new Set([...own.known.ids, ...linked.keys()])].filter((id) => own.known.isLasting(id) && mayVote(id));
 }

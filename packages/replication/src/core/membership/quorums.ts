@@ -62,7 +62,9 @@ export class Quorums {
     const members = candidates(founding).length + Number(votes.mayVote);
     if (members > VOTERS_MAX) return `the cluster has no voters yet, and over ${VOTERS_MAX} members; ${ROSTER}`;
     const isHopeless = members === 0 && !founding.expectsCluster;
-    return isHopeless ? `no known member is lasting, replicates everything and listens; connect one, or ${ROSTER}` : undefined;
+    return isHopeless
+      ? `no known member is lasting, replicates everything and listens; connect one, or ${ROSTER}`
+      : undefined;
   }
 
   /** The own copy counts if this member is level now: it has the write before any later list, and all that a reader needs of it. */
@@ -112,7 +114,9 @@ export class Quorums {
       .filter(([, state]) => state !== undefined);
     if (states.length === 0) return "all voters have answered, but a transfer or this node's storage has not finished";
     const isCatchingUp = states.some(([, state]) => state?.endsWith("catching up"));
-    const remedy = isCatchingUp ? `; to catch up, a voter needs a link to all others, so connect them, or ${REMOVE}` : "";
+    const remedy = isCatchingUp
+      ? `; to catch up, a voter needs a link to all others, so connect them, or ${REMOVE}`
+      : "";
     return `it awaits ${states.map(([id, state]) => `${id} (${state})`).join(", ")}${remedy}`;
   }
 }

@@ -63,6 +63,7 @@ export class VoterList {
 }
 
 function isLater(seat: Seat, known: Seat | undefined): boolean {
-  const rank = ({ state, isExcused }: Seat): number => SEAT_STATES.length * Number(isExcused) + SEAT_STATES.indexOf(state);
+  const rank = ({ state, isExcused }: Seat): number =>
+    SEAT_STATES.length * Number(isExcused) + SEAT_STATES.indexOf(state);
   return known === undefined || (seat.serial - known.serial || rank(seat) - rank(known)) > 0;
 }

@@ -64,6 +64,7 @@ export class Votes {
   #saves = 0;
   #storage: "stored" | "storing" | "failed" = "stored";
   #losses = 0;
+  #hasListened = false;
 
   constructor(environment: VotesEnvironment, own: Membership, effects: VotesEffects, stored: StoredVotes | undefined) {
     const { core, self } = environment;
@@ -164,11 +165,12 @@ export class Votes {
   /** Repeats what may have been lost. */
   beat(): void {
     if (this.#storage === "failed") this.#save();
-    for (const peer of this.#linked.values()) {
-      const told = this.#heard.get(peer);
-      const differs = told?.stamp !== this.list.stamp || told.seats.length !== this.list.seats.length;
-      if (differs && !peer.isBlocked && !isQuiet(peer)) this.#tell(peer, true);
-    }
+    const differs = (peer: Peer): boolean =>
+      !this.#hasSameList(peer) || this.#heard.get(peer)?.seats.length !== this.list.seats.length;
+    this.#tell(
+      [...this.#linked.values()].filter((peer) => differs(peer) && !peer.isBlocked && !isQuiet(peer)),
+      true,
+    );
   }
 
   /** Takes the steps that are due. Each tick calls it. */
@@ -179,7 +181,7 @@ export class Votes {
     const isGuarded = this.#votes && this.list.lacking().length === 0;
     this.levelling.serve(isGuarded && this.isStored ? this.list.stamp : undefined);
     if (isGuarded && this.#level === "no") this.#fetch();
-    for (const peer of this.#linked.values()) this.#tell(peer, false);
+    this.#tell([...this.#linked.values()], false);
     this.quorums.review();
   }
 
@@ -203,7 +205,8 @@ export class Votes {
 
   get mayVote(): boolean {
     // A page listens nowhere. It comes and goes, and later voters could not link with it.
-    const isReachable = this.#effects.isListening() || this.#own.known.ids.size + this.#linked.size === 0;
+    this.#hasListened ||= this.#effects.isListening();
+    const isReachable = this.#hasListened || this.#own.known.ids.size + this.#linked.size === 0;
     return this.#isFull && isReachable && !["leaving", "left", "removed"].includes(this.#own.phase);
   }
 
@@ -240,8 +243,8 @@ export class Votes {
     const seat = list.seatOf(self);
     if (this.#votes ? !this.#isFull : seat?.state === "forgotten")
       this.#merge([this.#seat(self, "abstains", seat?.isExcused)]);
-    if (this.#votes || !this.mayVote) return;
-    if (list.voters.length === 0) return void (this.#linked.size > 0 && this.found());
+    if (this.#votes || this.#linked.size === 0 || !this.mayVote) return;
+    if (list.voters.length === 0) return this.found();
     if (this.#own.joining !== "member" || this.#own.lacksData || list.voters.length >= VOTERS_MAX) return;
     // A change stops the calls until all voters have levelled, so it waits until they can.
     if (this.#otherVoters()?.every((peer) => peer.canStore && this.#hasSameList(peer)) !== true) return;
@@ -306,16 +309,18 @@ export class Votes {
     });
   }
 
-  #tell(peer: Peer, isQuestion: boolean): void {
-    if (!this.isStored || peer.knowsVoters !== true || peer.hello === undefined) return;
+  #tell(peers: readonly Peer[], isQuestion: boolean): void {
+    if (!this.isStored || peers.length === 0) return;
     const { list, mayVote } = this;
     const others = list.voters.length === 0 ? candidates(this.founding) : [];
     const text = `${this.#saves} ${mayVote} ${others.join()}`;
-    if (this.#told.get(peer) === text && !isQuestion) return;
-    this.#told.set(peer, text);
-    const { stamp, seats, held } = list;
     const facts = { isQuestion, mayVote, isLevel: this.#level === "yes", candidates: others };
-    peer.post(encodeAnyMessage({ kind: "voters", stamp, seats, held, ...facts }));
-    this.#environment.wake();
+    for (const peer of peers) {
+      if (peer.knowsVoters !== true || peer.hello === undefined || (this.#told.get(peer) === text && !isQuestion))
+        continue;
+      this.#told.set(peer, text);
+      peer.post(encodeAnyMessage({ kind: "voters", stamp: list.stamp, seats: list.seats, held: list.held, ...facts }));
+      this.#environment.wake();
+    }
   }
 }

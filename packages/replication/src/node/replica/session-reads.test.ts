@@ -32,6 +32,8 @@ describe("session tokens", () => {
     const options = { syncIntervalMs: NEVER_MS, heartbeatMs: NEVER_MS };
     const [a, b] = [await grove.start("a", [], options), await grove.start("b", ["a"], options)];
     const [onA, onB] = [await a.open("m", notes), await b.open("m", notes)];
+    // Voters that level compare their groups, as anti-entropy does.
+    await onB.readBarrier({ from: "all" });
     for (let round = 0; round < 10; round++) {
       await onB.atLeast(onA.mutate((m) => m.set("k", String(round).repeat(10_000))).sessionToken);
     }

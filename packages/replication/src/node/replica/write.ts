@@ -137,7 +137,9 @@ export function timedOut(
   const undurable = handle?.undurable() ?? [];
   const others = undurable.length === 0 ? "" : `; applied, but not on stable storage, at ${undurable.join(", ")}`;
   const own = (handle?.answered().length ?? 0) < level.replicas ? "" : "; this node's storage has not responded";
-  const answers = level.voters ? level.voters.explain(handle?.answered() ?? []) + others : whoAnswered(handle) + others + own;
+  const answers = level.voters
+    ? level.voters.explain(handle?.answered() ?? []) + others
+    : whoAnswered(handle) + others + own;
   const message = `${wanted} wanted within ${timeoutMs} ms, ${answers}; the write stays applied`;
   return new ReplicationError("TIMEOUT", message);
 }

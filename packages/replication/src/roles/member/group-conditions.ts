@@ -28,7 +28,9 @@ export function* groupConditions(core: Core): Generator<Condition> {
   for (const { group, isStuck } of core.watch.differences?.lags() ?? []) if (isStuck) stuck.add(group);
   const conflicts = core.watch.differences?.typeConflicts() ?? [];
   const all = new Map([...conflicts, ...stuck].map((group) => [group.key, group]));
-  const cause = conflicts[0] ? `; ${formatGroupId(conflicts[0].id)} has another type there, so delete it and write it again` : "";
+  const cause = conflicts[0]
+    ? `; ${formatGroupId(conflicts[0].id)} has another type there, so delete it and write it again`
+    : "";
   if (all.size > 0) yield { kind: "stuck", ...about([...all.values()], `stopped converging with a peer${cause}`) };
 }
 

@@ -36,7 +36,8 @@ export const readQueryProperties = {
   consistency: {
     type: "string",
     anyOf: [{ enum: ["local", "majority", "all"] }, { pattern: "^[1-9][0-9]{0,3}$" }],
-    description: "Ask this many connected peers first, or a `majority` or `all` of the voters or the roster; by default `local`",
+    description:
+      "Ask this many connected peers first, or a `majority` or `all` of the voters or the roster; by default `local`",
   },
   timeoutMs: { type: "string", pattern: "^[0-9]{1,9}$", description: "The timeout in milliseconds, by default 10 000" },
 } as const;

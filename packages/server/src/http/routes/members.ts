@@ -52,7 +52,11 @@ const addSchema = {
 } as const;
 
 const removeQuery = partialObject({
-  force: { type: "string", enum: ["true", "false"], description: "Also when others are reached only through it, or no majority of the voters remains" },
+  force: {
+    type: "string",
+    enum: ["true", "false"],
+    description: "Also when others are reached only through it, or no majority of the voters remains",
+  },
 });
 
 const params = exactObject({ member: { type: "string", description: "Its name or its peer id" } });

@@ -163,7 +163,8 @@ async function verifyOne(
   try {
     const asked = node.members(group).filter((peer) => peer !== node.id);
     const { digest, peers } = await node.verify(group, { timeoutMs, signal });
-    if (new NodeInternals(node).hasTypeConflict(group)) return { id, digest, peers: Object.fromEntries(peers), code: "TYPE_CONFLICT" };
+    if (new NodeInternals(node).hasTypeConflict(group))
+      return { id, digest, peers: Object.fromEntries(peers), code: "TYPE_CONFLICT" };
     for (const peer of asked) if (!peers.has(peer)) silent.add(peer);
     return { id, digest, peers: Object.fromEntries(peers), ...(peers.size < asked.length && { code: "TIMEOUT" }) };
   } catch (error) {
