@@ -14,7 +14,7 @@ function untilVoters(at: Daemon, names: string): Promise<void> {
     const rows = (await ask(at, "members")).matchAll(/^(\w+) +(?:self|linked) +yes /gm);
     return (
       Array.from(rows, ([, name]) => name)
-        .toSorted()
+        .toSorted((a = "", b = "") => a.localeCompare(b))
         .join() === names
     );
   });

@@ -27,6 +27,7 @@ async function write(at: Daemon): Promise<number> {
 test("every write that a member acknowledges outlasts its removal by a member that has no link to it", async () => {
   const ann = await start("ann", "--allow-any");
   const bob = await start("bob", "--peer", ann.address);
+  await lists(ann, /bob +linked +yes/);
   const cat = await start("cat", "--peer", ann.address);
   await lists(bob, /cat +indirect/);
   let acknowledged = 0;
@@ -76,7 +77,7 @@ test("a member takes writes again if its remover has crashed", async () => {
   // The drain cannot end while a member does not confirm.
   ann.child.kill("SIGSTOP");
   await write(cat);
-  const removing = ask(bob, "members", "remove", "cat");
+  const removing = ask(bob, "members", "remove", "cat", "--force");
   await until(async () => (await write(cat)) === 503);
   await Promise.all([bob.stop("SIGKILL"), removing]);
   ann.child.kill("SIGCONT");
@@ -95,6 +96,7 @@ test("members exchange removals and reports beside thousands of earlier removals
   await writeFile(join(data, "admission.json"), JSON.stringify(record));
   const ann = await Daemon.start(data, "--name", "ann", "--allow-any");
   const bob = await start("bob", "--peer", ann.address);
+  await lists(ann, /bob +linked +yes/);
   await start("cat", "--peer", ann.address);
   await lists(bob, /ann +linked.*cat +indirect/s);
   expect(await ask(ann, "members", "remove", "cat")).toBe("removed cat");

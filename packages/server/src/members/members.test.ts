@@ -109,7 +109,7 @@ test(
     expect(await bob.run("status", "--strict")).toMatch(/exit 8/);
     expect(await bob.run("verify")).toMatch(/not compared, as there is no link: cat\nexit 0/);
     expect(await bob.run("doctor")).toMatch(/error members cat has been missing.*members remove.*exit 8/s);
-    expect(await bob.run("members", "remove", "ann")).toMatch(/when they reconnect: cat\nexit 0/);
+    expect(await bob.run("members", "remove", "ann", "--force")).toMatch(/when they reconnect: cat\nexit 0/);
 
     // Both name the founder in their settings, and one of them was away.
     await bob.stop();
@@ -195,7 +195,7 @@ test("a removed daemon refuses writes until it is added again, also after a rest
   await ann.run("add", "count", "--ack", "1");
   await bob.lists("bob self", "ann linked");
   const watch = await ann.get("/v1/groups/count/watch");
-  await Promise.all([expect(watch.text()).rejects.toThrow("terminated"), bob.run("members", "remove", "ann")]);
+  await Promise.all([expect(watch.text()).rejects.toThrow("terminated"), bob.run("members", "remove", "ann", "--force")]);
   for (const command of ["doctor", "invite"]) expect(await ann.run(command)).toContain("was removed from its cluster");
   for (const path of ["/v1/ready", "/v1/groups/count/watch"]) expect((await ann.get(path)).status).toBe(503);
   await Promise.all([ann.stop(), bob.stop()]);

@@ -26,7 +26,8 @@ async function read(node: Node, timeoutMs = 60_000): Promise<number> {
 async function cluster(grove: Grove, ...names: string[]): Promise<Node[]> {
   const nodes: Node[] = [];
   for (const [index, name] of names.entries()) nodes.push(await grove.start(name, names.slice(0, index)));
-  if (names.length > 1) await expect.poll(() => nodes.map(votersAt)).toEqual(names.map(() => names.join()));
+  await read(nodes[0] as Node);
+  await expect.poll(() => nodes.map(votersAt)).toEqual(names.map(() => names.join()));
   await add(nodes[0] as Node, "all");
   return nodes;
 }
@@ -81,6 +82,7 @@ test("members without a vote make calls, and count for none", DEEP, async () => 
   await add(await grove.start("job", ["a"], { ephemeral: true }));
   const part = await grove.start("part", ["a"], { domains: ["orders"] });
   expect([await read(part), votersAt(a)]).toEqual([2, "a"]);
+  await grove.stop("job");
   await stop(grove, "a", part);
   await expect(read(part, 50)).rejects.toThrow("a (not connected)");
 });
