@@ -44,6 +44,8 @@ test("a group with a sync interval of its own is repaired before the others", as
   const b = await grove.start("b", ["a"], { ...rarely, groupPolicies: [{ group: "quick", syncIntervalMs: 20 }] });
   const writers = [await a.open("quick", gCounter), await a.open("slow", gCounter)];
   for (const writer of writers) await writer.mutate((counter) => counter.increment(), { ack: { replicas: 1 } });
+  // Voters that level would repair both groups.
+  await writers[0]?.readBarrier({ from: "all" });
   grove.network.setFaults({ loss: 1 });
   for (const writer of writers) writer.mutate((counter) => counter.increment());
   await a.sync();

@@ -238,3 +238,10 @@ test.for([false, true])("quorum reads, conditions, deletion and listing, with ba
   for await (const { id } of client.list({ prefix: "t/" })) listed.push(decodeURIComponent(id));
   expect(listed).toEqual(ids);
 });
+
+test("a verification names the members that are linked but silent", async () => {
+  const { a, silence } = await cluster();
+  silence();
+  const { body } = await a.call("POST", "/v1/verifications", { body: { timeoutMs: 50 } });
+  expect(body).toMatchObject({ reachedNone: true, silent: expect.arrayContaining(["b", "c"]) });
+});

@@ -195,7 +195,10 @@ test("a removed daemon refuses writes until it is added again, also after a rest
   await ann.run("add", "count", "--ack", "1");
   await bob.lists("bob self", "ann linked");
   const watch = await ann.get("/v1/groups/count/watch");
-  await Promise.all([expect(watch.text()).rejects.toThrow("terminated"), bob.run("members", "remove", "ann", "--force")]);
+  await Promise.all([
+    expect(watch.text()).rejects.toThrow("terminated"),
+    bob.run("members", "remove", "ann", "--force"),
+  ]);
   for (const command of ["doctor", "invite"]) expect(await ann.run(command)).toContain("was removed from its cluster");
   for (const path of ["/v1/ready", "/v1/groups/count/watch"]) expect((await ann.get(path)).status).toBe(503);
   await Promise.all([ann.stop(), bob.stop()]);

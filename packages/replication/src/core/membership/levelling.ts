@@ -21,7 +21,8 @@ const STALLED_MS = 10_000;
 export interface LevellingEnvironment {
   readonly core: CoreEnvironment;
   readonly rosters: ReadonlyMap<string, readonly PeerId[]>;
-  handover(keys: readonly string[], peer: Peer): Handover;
+  /** It asks for no sync, because a voter syncs before it is level. */
+  handover(keys: readonly string[]): Handover;
 }
 
 /** The request of another voter. */
@@ -84,7 +85,7 @@ export class Levelling {
 
   #work(peer: Peer, request: Request, now: number): void {
     if (request.work === undefined || (request.work.left > 0 && now - request.work.movedAt >= STALLED_MS)) {
-      const handover = this.#environment.handover(this.#differing(request.message.sums), peer);
+      const handover = this.#environment.handover(this.#differing(request.message.sums));
       request.work = { handover, left: handover.left, movedAt: now };
     }
     const { work } = request;

@@ -42,8 +42,9 @@ export class Handover {
   #taken = 0;
   #heardAt: number;
 
-  constructor(core: CoreEnvironment, antiEntropy: AntiEntropy, keys: readonly string[], peer: Peer) {
-    this.#syncs = peer.syncsAll === true ? undefined : new DomainSyncs(core);
+  /** @param asksForSync false if the peer's confirmations mean stable storage, or it syncs by itself */
+  constructor(core: CoreEnvironment, antiEntropy: AntiEntropy, keys: readonly string[], asksForSync: boolean) {
+    this.#syncs = asksForSync ? new DomainSyncs(core) : undefined;
     this.#core = core;
     this.#antiEntropy = antiEntropy;
     this.#keys = keys;
