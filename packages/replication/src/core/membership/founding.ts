@@ -13,6 +13,8 @@ export interface FoundingEnvironment {
   readonly linked: ReadonlyMap<PeerId, Peer>;
   /** Whether it dials a cluster, of which it knows no former voters and no retired member. */
   readonly expectsCluster: boolean;
+  /** The candidates that each peer has named last. They outlast that peer, which may have been the only link between two parts. */
+  readonly reported: ReadonlyMap<PeerId, readonly PeerId[]>;
   toldBy(id: PeerId): VotersMessage | undefined;
 }
 
@@ -29,10 +31,12 @@ export function candidates({ own, linked, toldBy }: FoundingEnvironment): PeerId
 
 /** The first voters, or whom they depend on. An empty `awaited` means the peers that this member dials. */
 export function firstVoters(environment: FoundingEnvironment): { voters: PeerId[] } | { awaited: PeerId[] } {
-  const { self, own, linked, expectsCluster, toldBy } = environment;
+  const { self, own, linked, expectsCluster, reported, toldBy } = environment;
   const others = candidates(environment);
-  // A candidate that knows a further member could found a cluster with that one.
-  const strangers = others.flatMap((id) => toldBy(id)?.candidates ?? []).filter((id) => id !== self && !linked.has(id));
+  // A member that only a peer knows could found a cluster of its own.
+  const isStranger = (id: PeerId): boolean =>
+    id !== self && !linked.has(id) && own.known.isLasting(id) && !own.known.isRetired(id);
+  const strangers = [...reported.values()].flat().filter(isStranger);
   // Members that dial each other are all copying at first. Only one that dials nobody knows that it is the source.
   const isDecided = (id: PeerId): boolean => {
     const phase = linked.get(id)?.status?.phase;

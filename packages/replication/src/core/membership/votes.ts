@@ -25,6 +25,8 @@ export interface StoredVotes {
   readonly seats: readonly Seat[];
   readonly held: readonly VoterSet[];
   readonly isLevel: boolean;
+  /** While there are no voters: see `FoundingEnvironment`. */
+  readonly reported: readonly (readonly [peer: PeerId, candidates: readonly PeerId[]])[];
 }
 
 export interface VotesEffects {
@@ -60,6 +62,7 @@ export class Votes {
   readonly #told = new WeakMap<Peer, string>();
   /** The keys of the degraded groups that have caused a levelling. */
   readonly #degraded = new Set<string>();
+  readonly #reported: Map<PeerId, readonly PeerId[]>;
   #level: "no" | "storing" | "yes" = "no";
   #saves = 0;
   #storage: "stored" | "storing" | "failed" = "stored";
@@ -71,6 +74,7 @@ export class Votes {
     [this.#environment, this.#own, this.#effects, this.#linked] = [environment, own, effects, core.peers.members];
     this.levelling = new Levelling(environment);
     this.quorums = new Quorums(this, self, core.peers.members, own.known);
+    this.#reported = new Map(stored?.reported);
     this.list.merge(stored?.seats ?? []);
     this.list.hold(stored?.held ?? []);
     if (stored?.isLevel === true) this.#level = "yes";
@@ -153,6 +157,7 @@ export class Votes {
     if (!hadVote && (wasBlank || this.#votes)) list.hold(message.held);
     else if (!this.#votes && message.stamp === list.stamp && list.voters.includes(peer.id)) list.held = message.held;
     if (JSON.stringify(list.held) !== formerHeld) this.#save();
+    if (list.voters.length === 0) this.#noteCandidates(peer.id, message.candidates);
     if (message.isQuestion) this.#told.delete(peer);
     this.advance();
   }
@@ -200,7 +205,14 @@ export class Votes {
     const isLast = own.joining === "member" && own.known.former().some((id) => own.known.isRetired(id));
     // The guard protects a list that follows others.
     const expectsCluster = dials && this.list.held.length === 0 && !(isLast && own.known.lasting().length === 0);
-    return { self: this.#environment.self, own, linked: this.#linked, expectsCluster, toldBy: this.toldBy };
+    return {
+      self: this.#environment.self,
+      own,
+      linked: this.#linked,
+      expectsCluster,
+      reported: this.#reported,
+      toldBy: this.toldBy,
+    };
   }
 
   get mayVote(): boolean {
@@ -253,6 +265,14 @@ export class Votes {
     this.#merge([this.#seat(self, "votes")]);
   }
 
+  #noteCandidates(by: PeerId, named: readonly PeerId[]): void {
+    const others = named.filter((id) => id !== this.#environment.self);
+    if (others.join() === (this.#reported.get(by) ?? []).join()) return;
+    if (others.length > 0) this.#reported.set(by, others);
+    else this.#reported.delete(by);
+    this.#save();
+  }
+
   #hasSameList(peer: Peer): boolean {
     return this.#heard.get(peer)?.stamp === this.list.stamp;
   }
@@ -294,6 +314,7 @@ export class Votes {
     const { stamp } = this.list;
     const news = this.list.merge(seats);
     if (this.list.stamp !== stamp) this.#doubt();
+    if (this.list.voters.length > 0) this.#reported.clear();
     if (news.length > 0) this.#save();
     return news;
   }
@@ -301,7 +322,8 @@ export class Votes {
   #save(): void {
     const [save, { seats, held }] = [++this.#saves, this.list];
     this.#storage = "storing";
-    this.#effects.saveVotes({ seats, held, isLevel: this.#level !== "no" }, this.#level === "storing", (isStored) => {
+    const record = { seats, held, isLevel: this.#level !== "no", reported: [...this.#reported] };
+    this.#effects.saveVotes(record, this.#level === "storing", (isStored) => {
       if (save !== this.#saves) return;
       this.#storage = isStored ? "stored" : "failed";
       if (isStored && this.#level === "storing") this.#level = "yes";

@@ -51,6 +51,22 @@ test("a node that dials founds no cluster alone", async () => {
   await expect(read(await grove.start("a", [], { transport }), 20)).rejects.toThrow("the peers that this node dials");
 });
 
+test("members without voters found no separate clusters when the member between them is gone", DEEP, async () => {
+  await using grove = new Grove();
+  const options = { peerExchange: false };
+  const hub = await grove.start("hub", [], options);
+  // It says nothing of voters, so the hub founds none.
+  await new Ghost(grove, "mute").haunt("hub");
+  const [a, b] = [await grove.start("a", ["hub"], options), await grove.start("b", ["hub"], options)];
+  await expect.poll(() => read(a, 20).catch(String)).toMatch(/awaits .*\bb\b/);
+  await stop(grove, "hub", a, b);
+  for (const id of [hub.id, "mute"]) a.forgetMember(id);
+  await expect(read(a, 300)).rejects.toThrow("no voters yet, and awaits b;");
+  await b.connect("memory:/a");
+  await add(a, "all");
+  expect(votersAt(a)).toBe("a,b");
+});
+
 test("a timeout names the missing voter, and forgetting it on one member frees the others", DEEP, async () => {
   await using grove = new Grove();
   const [a, b] = (await cluster(grove, "a", "b", "c")) as [Node, Node];

@@ -150,13 +150,14 @@ export async function doubtStoredVote(storage: Pick<BaseGroupStorage, "readSecre
 
 function storedVotes(stored: unknown): StoredVotes | undefined {
   if (stored === undefined) return undefined;
-  const { seats, held, isLevel } = stored as StoredVotes;
+  const { seats, held, isLevel, reported } = stored as StoredVotes;
   for (const { peer, serial, state, isExcused } of seats) {
     const isValid = typeof peer === "string" && Number.isSafeInteger(serial) && serial >= 0;
     if (!isValid || typeof isExcused !== "boolean" || !SEAT_STATES.includes(state))
       throw new TypeError("not a list of voters");
   }
-  return { seats, held: held.map(strings), isLevel: isLevel === true };
+  for (const [peer, candidates] of reported) strings([peer, ...candidates]);
+  return { seats, held: held.map(strings), isLevel: isLevel === true, reported };
 }
 
 /** Releases up to 0.4.0 store only `groups`, which is above 0 exactly while a member is copying. */
