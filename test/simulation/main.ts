@@ -87,9 +87,9 @@ async function main(): Promise<void> {
     if (!(await runSealedSeeds(from, values.trace ? 1 : Number(values.seeds), values.trace))) process.exitCode = 1;
     return;
   }
-  const kind = (["fleet", "membership", "majorities", "feeds", "devices", "attachments", "spaces", "history"] as const).find(
-    (name) => values[name],
-  );
+  const kind = (
+    ["fleet", "membership", "majorities", "feeds", "devices", "attachments", "spaces", "history"] as const
+  ).find((name) => values[name]);
   if (values.access || kind !== undefined) {
     const run = kind === undefined ? runAccessSeeds : runWholeNodes.bind(undefined, kind);
     if (!(await run(from, values.trace ? 1 : Number(values.seeds), values.trace, values.checks))) process.exitCode = 1;

@@ -70,7 +70,15 @@ export async function* exportWithUnstored(
   options: ExportOptions,
   unstored: readonly UnstoredGroup[],
 ): AsyncGenerator<Uint8Array> {
-  checkOptions("exportGroups", options, ["prefix", "id", "resume", "history", "withoutChapters", "onProgress", "signal"]);
+  checkOptions("exportGroups", options, [
+    "prefix",
+    "id",
+    "resume",
+    "history",
+    "withoutChapters",
+    "onProgress",
+    "signal",
+  ]);
   const { resume, onProgress, signal } = options;
   let index = resume?.blocks ?? 0;
   let bytes = resume?.bytes ?? HEADER_BYTES;

@@ -24,7 +24,11 @@ export function exportRoutes(app: FastifyInstance, context: RouteContext, storag
         tags: ["node"],
         querystring: partialObject({
           prefix: { type: "string", description: "Only groups below, as in `GET /v1/groups`" },
-          history: { type: "string", enum: ["true", "false"], description: "Include recent history; all of it needs the scope `admin`" },
+          history: {
+            type: "string",
+            enum: ["true", "false"],
+            description: "Include recent history; all of it needs the scope `admin`",
+          },
           incomplete: { type: "string", enum: ["true", "false"], description: "Export a node that lacks its data" },
         }),
         response: { 200: { type: "string", description: "For `coppice import` and `coppice restore`" } },

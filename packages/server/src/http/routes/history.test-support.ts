@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeOptions } from "@coppice/replication";
+import { createGroupStore } from "@coppice/storage";
 import { levelStorage } from "@coppice/storage/level";
 import { expect, onTestFinished } from "vitest";
 import { TokenStore } from "../../auth/token-store.ts";
@@ -40,7 +41,8 @@ export async function serveHistory(
   const directory = mkdtempSync(join(tmpdir(), "coppice-history-"));
   onTestFinished(() => rm(directory, { recursive: true, force: true }));
   const tokens = TokenStore.of(new Map([[TOKEN, "admin"]]));
-  const served = await serve({ tokens, ...options }, { storage: levelStorage(join(directory, "db")), ...nodeOptions });
+  const storage = createGroupStore(levelStorage(join(directory, "db")));
+  const served = await serve({ tokens, storage, ...options }, { storage, ...nodeOptions });
   return {
     ...served,
     tokens,

@@ -234,18 +234,20 @@ test("a fleet says that it has no history, and deletes with erase", async () => 
 });
 
 test("a backup has the chapters only for an admin token", async () => {
-  const { node, url, write, tokens } = await serveHistory();
+  const { node, gateway, write, tokens } = await serveHistory();
   for (const value of ["first secret", "b", "c", "d"]) {
     await write("flags/shop", ["set", "a", value]);
     await node.snapshot();
   }
   const hasSecret = async (token: string): Promise<boolean> => {
-    const response = await fetch(`${url}/v1/export?history=true`, { headers: { authorization: `Bearer ${token}` } });
+    const response = await fetch(`${gateway.url}/v1/export?history=true`, {
+      headers: { authorization: `Bearer ${token}` },
+    });
     expect(response.status).toBe(200);
     return (await response.text()).includes("first secret");
   };
   expect(await hasSecret(TOKEN)).toBe(true);
-  expect(await hasSecret((await tokens.create({ scope: "read" })).token)).toBe(false);
+  expect(await hasSecret((await tokens.create({ scope: "read" })).text)).toBe(false);
 });
 
 test("a node's historyMs does not keep the keys of a domain that expires", async () => {
