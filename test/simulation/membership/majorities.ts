@@ -216,6 +216,8 @@ class MajorityWorld extends MembershipWorld {
     }
     for (const site of staying) {
       for (const name of this.banned) this.tellBan(site, name);
+      // All are linked here, so a copy that waits for a departed peer has nothing to gain.
+      if (site.hasMetCluster) this.unname(site);
       for (const { name } of staying) if (name < site.name && !site.dials.has(name)) void site.dial(name);
     }
     const unrest = await super.unrest();
@@ -224,6 +226,15 @@ class MajorityWorld extends MembershipWorld {
     if (failure !== undefined) return ["available", failure];
     if (!this.#wasForced) await this.#stock.audit(staying[0] as Site, CALM_CALL_MS);
     return undefined;
+  }
+
+  /** A voter may have told its leave only to members that were then removed. To the others it is lost, and the error names it. */
+  #forgetUnannounced(staying: readonly Site[]): void {
+    const nodes = staying.flatMap(({ node }) => node ?? []);
+    for (const { name } of this.banned.size === 0 ? [] : this.sites.filter(({ hasLeft }) => hasLeft)) {
+      if (nodes.some((node) => new NodeInternals(node).membership.known.hasLeft(name))) continue;
+      if (nodes.some((node) => node.forgetMember(name))) this.count("unannounced leave", name);
+    }
   }
 
   /** Returns why a call has failed. If the guard keeps refusing, the operator overrides it. */
@@ -245,6 +256,7 @@ class MajorityWorld extends MembershipWorld {
     );
     const index = failures.findIndex((failure) => failure !== "");
     if (index < 0) return undefined;
+    this.#forgetUnannounced(staying);
     const votes = votesOf(staying[index] as Site);
     const [lacks] = votes?.lacking() ?? [];
     if (lacks !== undefined && this.#hasShrunk && !staying.some(({ name }) => votes?.lacking().includes(name))) {

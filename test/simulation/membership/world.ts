@@ -197,14 +197,14 @@ export class MembershipWorld implements SiteEnvironment {
     for (const end = performance.now() + this.calmMs; this.oracles.violation === undefined; await sleep(200)) {
       const hub = this.#hub();
       for (const site of this.staying()) if (hub !== undefined && !site.dials.has(hub.name)) void site.dial(hub.name);
-      for (const site of this.staying()) if (site.isOfCluster) this.#unname(site);
+      for (const site of this.staying()) if (site.isOfCluster) this.unname(site);
       const unrest = await this.unrest();
       if (unrest === undefined) return;
       if (performance.now() >= end) this.oracles.violate(...unrest);
     }
   }
 
-  #unname(site: Site): void {
+  protected unname(site: Site): void {
     for (const name of site.named) if (!this.staying().includes(this.#site(name))) site.named.delete(name);
   }
 

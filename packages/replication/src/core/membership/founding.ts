@@ -29,14 +29,26 @@ export function candidates({ own, linked, toldBy }: FoundingEnvironment): PeerId
   return [...new Set([...own.known.ids, ...linked.keys()])].filter((id) => own.known.isLasting(id) && mayVote(id));
 }
 
+/**
+ * What this member reports to its peers. A founder links with each candidate and gets its report. It need not link with another
+ * member, such as one that leaves, so the strangers that those have named are passed on.
+ */
+export function report(environment: FoundingEnvironment): PeerId[] {
+  const own = candidates(environment);
+  const inherited = [...environment.reported].flatMap(([by, named]) => (own.includes(by) ? [] : named));
+  return [...new Set([...own, ...inherited.filter((id) => isStranger(environment, id))])];
+}
+
+/** A member that only a peer knows could found a cluster of its own. */
+function isStranger({ self, own, linked }: FoundingEnvironment, id: PeerId): boolean {
+  return id !== self && !linked.has(id) && own.known.isLasting(id) && !own.known.isRetired(id);
+}
+
 /** The first voters, or whom they depend on. An empty `awaited` means the peers that this member dials. */
 export function firstVoters(environment: FoundingEnvironment): { voters: PeerId[] } | { awaited: PeerId[] } {
   const { self, own, linked, expectsCluster, reported, toldBy } = environment;
   const others = candidates(environment);
-  // A member that only a peer knows could found a cluster of its own.
-  const isStranger = (id: PeerId): boolean =>
-    id !== self && !linked.has(id) && own.known.isLasting(id) && !own.known.isRetired(id);
-  const strangers = [...reported.values()].flat().filter(isStranger);
+  const strangers = [...reported.values()].flat().filter((id) => isStranger(environment, id));
   // Members that dial each other are all copying at first. Only one that dials nobody knows that it is the source.
   const isDecided = (id: PeerId): boolean => {
     const phase = linked.get(id)?.status?.phase;

@@ -15,7 +15,7 @@ import type { Peer } from "../peers/peer.ts";
 import { isQuiet } from "../peers/quiet-links.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
 import type { LevelMessage, Seat, VotersMessage } from "../wire/messages.ts";
-import { type FoundingEnvironment, VOTERS_MAX, candidates, firstVoters } from "./founding.ts";
+import { type FoundingEnvironment, VOTERS_MAX, firstVoters, report } from "./founding.ts";
 import { Levelling, type LevellingEnvironment } from "./levelling.ts";
 import type { Membership } from "./membership.ts";
 import { Quorums } from "./quorums.ts";
@@ -334,7 +334,7 @@ export class Votes {
   #tell(peers: readonly Peer[], isQuestion: boolean): void {
     if (!this.isStored || peers.length === 0) return;
     const { list, mayVote } = this;
-    const others = list.voters.length === 0 ? candidates(this.founding) : [];
+    const others = list.voters.length === 0 ? report(this.founding) : [];
     const text = `${this.#saves} ${mayVote} ${others.join()}`;
     const facts = { isQuestion, mayVote, isLevel: this.#level === "yes", candidates: others };
     for (const peer of peers) {
