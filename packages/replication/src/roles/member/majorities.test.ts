@@ -62,9 +62,12 @@ test("members without voters found no separate clusters when the member between 
   await stop(grove, "hub", a, b);
   for (const id of [hub.id, "mute"]) a.forgetMember(id);
   await expect(read(a, 300)).rejects.toThrow("no voters yet, and awaits b;");
-  await b.connect("memory:/a");
+  // It has never met the hub.
+  const c = await grove.start("c", ["a"], options);
+  await expect.poll(() => read(c, 20).catch(String)).toMatch("no voters yet, and awaits b;");
+  for (const name of ["a", "c"]) await b.connect(`memory:/${name}`);
+  await expect.poll(() => votersAt(a)).toBe("a,b,c");
   await add(a, "all");
-  expect(votersAt(a)).toBe("a,b");
 });
 
 test("a timeout names the missing voter, and forgetting it on one member frees the others", DEEP, async () => {
