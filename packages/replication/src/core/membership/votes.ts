@@ -241,11 +241,14 @@ export class Votes {
     return members.flatMap((id) => this.toldBy(id)?.held ?? []);
   }
 
-  /** Only voters do this. A member without a vote that keeps an outdated ban would undo each return of the banned one. */
+  /**
+   * Only voters do this, unless none is left. A member without a vote that keeps an outdated ban would undo each return of the
+   * banned one.
+   */
   #dropDeparted(): void {
-    if (!this.#votes) return;
     const isOut = (id: PeerId): boolean => this.#effects.isBanned(id) || this.#own.known.isGone(id);
     const out = this.list.voters.filter((id) => id !== this.#environment.self && isOut(id));
+    if (!this.#votes && out.length < this.list.voters.length) return;
     // All voters derive the same seat, and any seat that a member has published for a reason of its own wins over it.
     this.#merge(out.map((id) => ({ ...this.#seat(id, "abstains"), serial: (this.list.seatOf(id)?.serial ?? 0) + 1 })));
   }
