@@ -4,7 +4,7 @@ import { defineTable, openTable, unchecked } from "coppice/collections";
 import { createKeyRing, sealed } from "coppice/sealed";
 import { randomBytes } from "node:crypto";
 import { describe, expect, test, vi } from "vitest";
-import { Stage } from "./stage.ts";
+import { DAY_MS, Stage } from "./stage.ts";
 
 const MAP = lwwMap<string>();
 const FLAGS = ["shop", "flags"];
@@ -90,6 +90,7 @@ describe("one member", () => {
     expect(await Promise.all(["doc1", "doc10", FLAGS].map((id) => valueOf(node, id)))).toEqual([{}, { a: "on" }, {}]);
     await expect(node.history.read("doc10", { at: before })).rejects.toMatchObject({ code: "UNKNOWN_GROUP" });
     await expect(node.history.revert(["shpo"], { from: before })).rejects.toMatchObject({ code: "UNKNOWN_GROUP" });
+    await expect(node.history.erase("shop")).rejects.toThrow('pass the tuple ["shop"], which is shop/ as text');
   });
 
   test("one refused group stops all, until it is skipped or replaced", async () => {
@@ -223,6 +224,35 @@ test("a deletion with erase spares the groups below, and names the member that i
   expect(await a.history.read(["ann", "notes"], { at })).toEqual({ card: "1234" });
   expect(await a.history.erase(["ann"])).toEqual({ pending: ["b"] });
   await expect(a.history.read(["ann", "notes"], { at })).rejects.toMatchObject({ code: "OUT_OF_REACH" });
+});
+
+test("a deletion has its author's time on every member, and a new member refuses to leave it out", async () => {
+  const stage = new Stage();
+  let [a, b] = [await stage.member("a"), await stage.member("b")];
+  await b.connect("memory:/a");
+  await set(a, FLAGS, "a", "on");
+  await a.deliver();
+  await b.close();
+  stage.pass();
+  await a.delete(FLAGS);
+  const [{ from = 0, to = 0 } = {}] = await a.history.changes(FLAGS);
+  const later = stage.pass(DAY_MS);
+  b = await stage.member("b");
+  const c = await stage.member("c");
+  for (const node of [b, c]) await node.connect("memory:/a");
+  await vi.waitFor(() => expect([b, c].map((node) => node.group(FLAGS)?.phase)).toEqual(["deleted", "deleted"]));
+  await expect(c.history.revert(["shop"], { from, to })).rejects.toThrow(/shop\/flags: .*member a has more/);
+  expect((await b.history.changes(FLAGS))[0]).toMatchObject({ kind: "deletion", from, to, node: "a" });
+  expect(await b.history.revert(["shop"], { from: later })).toMatchObject([{ outcome: "unchanged" }]);
+  await a.close();
+  await vi.waitFor(() => expect(b.peers()).toEqual([]));
+  const [alone] = await b.history.revert(["shop"], { from, to });
+  expect(alone?.reason).toMatch("deleted or restored after that span, at ");
+  a = await stage.member("a");
+  await b.connect("memory:/a");
+  await vi.waitFor(async () => expect((await b.history.changes(FLAGS))[0]).toMatchObject({ to }));
+  expect(await b.history.revert(["shop"], { from, to })).toMatchObject([{ outcome: "reverted" }]);
+  await vi.waitFor(async () => expect(await valueOf(a, FLAGS)).toEqual({ a: "on" }));
 });
 
 describe("attachments", () => {

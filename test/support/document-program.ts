@@ -15,6 +15,7 @@ export const PROGRAM_PAGES: readonly string[] = [
   "guides/access.md",
   "guides/validation.md",
   "guides/feeds.md",
+  "guides/history.md",
   "guides/tables.md",
   "reference/files.md",
   "guides/maps.md",

@@ -16,7 +16,7 @@ const WIDTH = 8;
 export interface DeletedAttachment extends AttachmentRef {
   /** When `put` began, in Unix milliseconds by its device's clock. */
   readonly createdAt: number;
-  /** When this device stored the deletion, in Unix milliseconds. */
+  /** When it was deleted, in Unix milliseconds. Without a link to the deleting member, when this device stored that. */
   readonly deletedAt: number;
 }
 

@@ -76,7 +76,8 @@ test("refusals and mistakes name the options of the command", async () => {
     ["revert n/cuont --from 1m", 5, /n\/count/],
     ["get n/count --at 99999999999999d", 2, /--at/],
     ["get n/count --at 1h", 5, /when it existed \(UNKNOWN_GROUP/],
-    ["history erase n", 0, /no changes of n; check the id/],
+    ["history erase nn", 0, /no changes of nn; check the id/],
+    ["history erase n", 5, /which is n\/ as text/],
     ["history erase", 2, /--all/],
     ["history erase n/ --to 1d", 2, /whole history/],
   ];

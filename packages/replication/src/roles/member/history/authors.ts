@@ -43,7 +43,7 @@ interface Window {
   readonly key: string;
   readonly from: number;
   readonly to: number;
-  readonly onlyReverts?: boolean;
+  readonly only?: "reverts" | "deletions";
 }
 
 export interface AuthorsEnvironment {
@@ -154,14 +154,21 @@ export class Authors {
     this.#unstored.clear();
   }
 
-  async #stored({ key, from, to, onlyReverts }: Window): Promise<readonly Mark[]> {
+  async #stored({ key, from, to, only }: Window): Promise<readonly Mark[]> {
     const [id, marks] = [decodeGroupKey(key), [] as Mark[]];
     for await (const { name, bytes } of (await this.#environment.archiveOf(id)).notes(id, from)) {
       if (Number.parseInt(name.slice(1), 10) > to) break;
-      for (const mark of decodeJson(bytes as Uint8Array) as Mark[]) if (!onlyReverts || mark.revert) marks.push(mark);
+      for (const mark of decodeJson(bytes as Uint8Array) as Mark[])
+        if (only === undefined || (only === "reverts" ? mark.revert : mark.node) !== undefined) marks.push(mark);
       if (marks.length > MARKS_MAX) return [];
     }
     return marks;
+  }
+
+  /** The epochs of a group that this member has ended. */
+  async endedHere(key: string): Promise<Set<number>> {
+    const marks = await this.#stored({ key, from: 0, to: Infinity, only: "deletions" });
+    return new Set(marks.map(({ epoch }) => epoch));
   }
 
   /** The marks of a span of time, from this member and the connected ones. */

@@ -76,7 +76,7 @@ export class ChangeListing {
   }
 
   async #listGroup(id: GroupId): Promise<void> {
-    const { spans } = await this.#environment.past.timeline(id);
+    const { spans } = await this.#environment.past.timeline(id, this.#call);
     let events = 0;
     for (const [at, span] of [...spans.entries()].toReversed()) {
       const next = spans[at + 1];
@@ -102,7 +102,10 @@ export class ChangeListing {
       records.flatMap(({ bytes, arrivedAt }) => decodeRuns(bytes).map((run) => [run, arrivedAt])),
     );
     const stamped = [...arrivals.keys()].reduce((time, run) => Math.max(time, unixMs(run.timeOf(run.count - 1))), 0);
-    const [from, to] = [(chapter.earliest || span.since) - MARK_MS, Math.max(stamped, chapter.addedAt) + MARK_MS];
+    const [from, to] = [
+      Math.min(chapter.earliest || span.since, end ?? Infinity) - MARK_MS,
+      Math.max(stamped, chapter.addedAt) + MARK_MS,
+    ];
     const found =
       records.length > 0 || hasEnd
         ? await this.#environment.authors.marks({ key: encodeGroupId(id), from, to }, this.#call)

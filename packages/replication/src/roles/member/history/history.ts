@@ -25,6 +25,7 @@ import type {
   RevertedGroup,
 } from "./api.ts";
 import { ChangeListing, type ChangesEnvironment } from "./changes.ts";
+import type { Call } from "./exchange.ts";
 import { exists, timeText } from "./past.ts";
 import { type PastNodeEnvironment, pastNode } from "./past-node.ts";
 import { Revert, type RevertEnvironment } from "./revert.ts";
@@ -52,7 +53,7 @@ export interface Keeper extends ChangesEnvironment, PastNodeEnvironment, RevertE
 
 /**
  * What a member has kept of its groups' past (*preview*); see `Node.history`. Where a method takes an id, a tuple also covers the
- * groups below it, and `[]` covers all. Each rejects with `INVALID_OPTIONS`, `INVALID_GROUP_ID`, `MEMORY_SHORT` or `CLOSED`, and on
+ * groups below it, and `[]` covers all. Each rejects with `INVALID_OPTIONS`, `INVALID_GROUP_ID`, `UNKNOWN_GROUP`, `MEMORY_SHORT` or `CLOSED`, and on
  * abort with the signal's reason.
  */
 export class History {
@@ -96,7 +97,8 @@ export class History {
     await this.#begin(id, signal);
     const { past, driver } = this.#keeper;
     const group = known(driver, id);
-    const point = await past.pointAt(id, await past.timeline(id), at, { signal, silent: new Set() });
+    const call: Call = { signal, silent: new Set() };
+    const point = await past.pointAt(id, await past.timeline(id, call), at, call);
     const subject = `group ${formatGroupId(id)}`;
     if (!exists(point)) {
       const [code, what] =
@@ -164,6 +166,11 @@ export class History {
     const selection = Array.isArray(id) && id.length === 0 ? "" : selectionOf(id);
     await driver.unlisted?.settled();
     await driver.committed();
+    const { groups } = driver.core;
+    if (typeof id === "string" && !groups.has(selection) && groups.nextKey(selectionOf([id]), "") !== undefined) {
+      const remedy = `for the groups below it, pass the tuple ${JSON.stringify([id])}, which is ${formatGroupId([id])} as text`;
+      throw new ReplicationError("UNKNOWN_GROUP", `there is no group ${formatGroupId(id)}; ${remedy}`);
+    }
     return selection;
   }
 }

@@ -28,7 +28,7 @@ export async function pastNode(
   const { node, driver: own } = await (startScratch as StartScratch)(refusal);
   try {
     for (const id of Array.from(driver.core.groups.viewsAfter(selection, ""), (view) => view.id)) {
-      const timeline = await past.timeline(id);
+      const timeline = await past.timeline(id, call);
       // A partition that was erased, or deleted before the history begins, must not hide the others.
       if (timeline.spans.length === 0 && driver.core.groups.view(encodeGroupId(id))?.isEmpty === true) continue;
       const point = await past.pointAt(id, timeline, at, call);

@@ -11,6 +11,7 @@ import {
 import { emptyMeta } from "../../../core/directory/group.ts";
 import { ReplicationError } from "../../../error.ts";
 import type { Driver } from "../../../node/driver.ts";
+import type { Authors } from "./authors.ts";
 import type { Call, Exchange, Topic } from "./exchange.ts";
 import { PastState } from "./past-state.ts";
 import { type Point, Timeline } from "./timeline.ts";
@@ -30,6 +31,7 @@ interface Answer {
 export interface PastEnvironment {
   readonly driver: Driver;
   readonly exchange: Exchange;
+  readonly authors: Pick<Authors, "endedHere">;
   archiveOf(id: GroupId): Promise<Archive>;
   archives(): readonly Archive[];
 }
@@ -37,21 +39,64 @@ export interface PastEnvironment {
 export class Past {
   readonly #environment: PastEnvironment;
   readonly #topic: Topic<Question, Answer>;
+  /** The ends of the lives that the member has ended itself, by epoch. */
+  readonly #ends: Topic<{ readonly key: string }, (readonly [epoch: number, end: number])[]>;
+  /** The keys of the groups that may have been deleted since a time. */
+  readonly #deleted: Topic<{ readonly selection: string; readonly from: number }, string[]>;
 
   constructor(environment: PastEnvironment) {
     this.#environment = environment;
     const answer = async ({ key, epoch, at }: Question): Promise<Answer | undefined> => {
       await environment.driver.committed();
-      const timeline = await this.timeline(decodeGroupKey(key));
+      const timeline = await this.#own(decodeGroupKey(key));
       const point = await (epoch === 0 ? timeline.at(at) : timeline.inLife(epoch, at));
       return point && { vector: point.vector.toJSON(), isInGap: point.gap !== undefined };
     };
     this.#topic = environment.exchange.serve({ name: "point", answer });
+    this.#ends = environment.exchange.serve({
+      name: "ends",
+      answer: async ({ key }) => {
+        await environment.driver.committed();
+        const [{ ends }, own] = await Promise.all([this.#own(decodeGroupKey(key)), environment.authors.endedHere(key)]);
+        return [...ends].filter(([epoch]) => own.has(epoch));
+      },
+    });
+    this.#deleted = environment.exchange.serve({
+      name: "deleted",
+      answer: async ({ selection, from }, peer) => {
+        await environment.driver.committed();
+        const keys = (await this.changedSince(selection, from)).map(({ id }) => encodeGroupId(id));
+        const views = keys.flatMap((key) => environment.driver.core.groups.view(key) ?? []);
+        return views.filter((group) => group.phase === "deleted" && peer.replicates(group)).map(({ key }) => key);
+      },
+    });
   }
 
-  /** Call after the changes so far are committed. */
-  async timeline(id: GroupId): Promise<Timeline> {
-    return await Timeline.read(await this.#environment.archiveOf(id), id);
+  async #own(id: GroupId): Promise<Timeline> {
+    const { chapters, epoch } = await (await this.#environment.archiveOf(id)).chapters(id);
+    return new Timeline(chapters, epoch);
+  }
+
+  /** Call after the changes so far are committed. A deletion has its author's time, if that member is connected. */
+  async timeline(id: GroupId, call: Call): Promise<Timeline> {
+    const [{ authors, exchange }, key] = [this.#environment, encodeGroupId(id)];
+    const { chapters, epoch } = await (await this.#environment.archiveOf(id)).chapters(id);
+    const own = new Timeline(chapters, epoch);
+    if (own.ends.size === 0 || exchange.peers.length === 0) return own;
+    const endedHere = await authors.endedHere(key);
+    if ([...own.ends.keys()].every((each) => endedHere.has(each))) return own;
+    const told = (await exchange.askAll(this.#ends, { key }, call)).flatMap(([, ends]) => ends);
+    const earliestLast = told.filter(([each]) => !endedHere.has(each)).toSorted((a, b) => b[1] - a[1]);
+    return new Timeline(chapters, epoch, new Map(earliestLast));
+  }
+
+  /** The groups of {@link changedSince}, and those whose deletion only another member can date, such as one before this member joined. */
+  async toRevert(selection: string, from: number, call: Call): Promise<GroupId[]> {
+    const { exchange, driver } = this.#environment;
+    const asked = exchange.peers.map((peer) => exchange.ask(peer, this.#deleted, { selection, from }, call));
+    const [own, ...others] = await Promise.all([this.changedSince(selection, from), ...asked]);
+    const told = others.flatMap((keys) => keys ?? []).filter((key) => driver.core.groups.has(key));
+    return [...new Set([...own.map(({ id }) => encodeGroupId(id)), ...told])].toSorted().map(decodeGroupKey);
   }
 
   /** The groups of a selection that may have changed since a time, in the order of their keys, each with a time not before its last change. */
@@ -92,9 +137,9 @@ export class Past {
     const remedy = other === undefined ? "use another member, or a backup" : `member ${other} has more, so ask there`;
     if (point === undefined) {
       const { since } = timeline;
-      return fail(
-        `${since === Infinity ? "this member has no history of it" : `the history here begins at ${timeText(since)}`}; ${remedy}`,
-      );
+      const start =
+        since === Infinity ? "this member has no history of it" : `the history here begins at ${timeText(since)}`;
+      return fail(other === undefined ? `${start}; unless it was erased, ${remedy}` : `${start}; ${remedy}`);
     }
     if (point.gap === undefined) return fail(`this member lacks some writes of that time; ${remedy}`);
     const nearest = point.gap.filter((time) => time > 0 && time < Infinity).map(timeText);

@@ -14,9 +14,9 @@ import type { Author, RevertOptions, RevertedGroup } from "./api.ts";
 import { type Authors, MARK_MS, type Mark } from "./authors.ts";
 import { catchUp } from "./catch-up.ts";
 import type { Call } from "./exchange.ts";
-import { type Past, exists } from "./past.ts";
+import { type Past, exists, timeText } from "./past.ts";
 import type { PastState } from "./past-state.ts";
-import type { Point } from "./timeline.ts";
+import type { Point, Timeline } from "./timeline.ts";
 
 const REPLACE = 'go back with "replace", which sets offline writes aside';
 const REFUSALS_NAMED = 5;
@@ -64,7 +64,7 @@ export class Revert {
     const { from, dryRun, skipRefused, signal } = this.#request;
     const own = id.length > 0 && role.driver.core.groups.has(encodeGroupId(id)) ? [id] : [];
     const isOther = (other: GroupId): boolean => ![...own.map(encodeGroupId), ...spared].includes(encodeGroupId(other));
-    const ids = [...own, ...(await past.changedSince(selection, from)).map((group) => group.id).filter(isOther)];
+    const ids = [...own, ...(await past.toRevert(selection, from, this.#call)).filter(isOther)];
     await catchUp(role.driver, ids, signal);
     await role.driver.committed();
     const isSingle = ids.length === 1 && known(role.driver, ids[0] as GroupId).phase !== "deleted";
@@ -102,12 +102,12 @@ export class Revert {
   async #group(id: GroupId, isWriting: boolean): Promise<Outcome> {
     const { role, past } = this.#environment;
     const { from, to, type: declared } = this.#request;
-    const timeline = await past.timeline(id);
+    const timeline = await past.timeline(id, this.#call);
     const before = await past.pointAt(id, timeline, from - 1, this.#call);
     const after = to === undefined ? undefined : await past.pointAt(id, timeline, to, this.#call);
     const group = known(role.driver, id);
     if (after === undefined ? group.phase === "deleted" && !exists(before) : nameOf(before) === nameOf(after))
-      return stays("unchanged");
+      return stays("unchanged", after && exists(after) ? laterEnd(timeline, after) : undefined);
     if (after !== undefined && exists(after) && after.epoch !== group.epoch)
       return stays("unchanged", "it was deleted or restored after that span");
     if (after !== undefined && (await this.#isUndone(group, before, after)))
@@ -136,7 +136,7 @@ export class Revert {
 
   /** Whether a member has undone the same events, and nobody has taken that back. A counter would lose them twice. */
   async #isUndone({ key }: Group, before: Point, after: Point): Promise<boolean> {
-    const window = { key, from: this.#request.from - MARK_MS, to: Number.MAX_SAFE_INTEGER, onlyReverts: true };
+    const window = { key, from: this.#request.from - MARK_MS, to: Number.MAX_SAFE_INTEGER, only: "reverts" } as const;
     const reverts = await this.#environment.authors.marks(window, this.#call);
     const counts = (mark: Mark): boolean =>
       !reverts.some((later) => later.at > mark.at && covers(later, mark) && counts(later));
@@ -199,6 +199,12 @@ function nameOf(point: Point): string {
   return point.vector.size === 0
     ? ""
     : formatDigest(vectorDigest(groupSeed("", point.type, point.epoch), point.vector));
+}
+
+/** Without its author, a deletion has the time at which it arrived, so a span that was meant to cover it may not. */
+function laterEnd({ ends }: Timeline, { epoch }: Point): string | undefined {
+  const end = ends.get(epoch);
+  return end === undefined ? undefined : `it was deleted or restored after that span, at ${timeText(end)}`;
 }
 
 function undoName(before: Point, after: Point): string {

@@ -3,11 +3,14 @@
  * event is its timestamp, or its arrival if that was earlier. Lives never overlap, whatever the clocks said.
  */
 import { Reader, VersionVector, hybridTime, unixMs } from "@coppice/crdt";
-import type { Archive, Chapter, GroupId, GroupSnapshot } from "@coppice/storage";
+import type { Chapter, GroupSnapshot } from "@coppice/storage";
 import { Run, decodeRuns } from "../../../core/events/run.ts";
 import { AHEAD_MS_MAX } from "../../../core/group/arrival.ts";
 import { restoredAt } from "../../../core/group/restored-epoch.ts";
 import { type PastRecord, cut } from "../../../node/replica/point-in-time.ts";
+
+/** The clock of a member that deletes may be so far ahead, and its time still holds here. */
+const END_AHEAD_MS = 60_000;
 
 /** All times are Unix milliseconds. */
 export interface Span {
@@ -51,14 +54,11 @@ export class Timeline {
   readonly spans: Span[] = [];
   /** The epoch in the storage. */
   readonly #epoch: number;
+  readonly #ends: ReadonlyMap<number, number>;
 
-  static async read(archive: Archive, id: GroupId): Promise<Timeline> {
-    const { chapters, epoch } = await archive.chapters(id);
-    return new Timeline(chapters, epoch);
-  }
-
-  constructor(chapters: readonly Chapter[], epoch: number) {
-    this.#epoch = epoch;
+  /** @param ends by epoch, the ends that the authors of deletions have. This member may have stored those far later */
+  constructor(chapters: readonly Chapter[], epoch: number, ends: ReadonlyMap<number, number> = new Map()) {
+    [this.#epoch, this.#ends] = [epoch, ends];
     for (let from = 0, upto = 1; from < chapters.length; from = upto++) {
       while (chapters[upto]?.epoch === chapters[from]?.epoch) upto++;
       this.#addLife(chapters.slice(from, upto), upto === chapters.length);
@@ -82,8 +82,14 @@ export class Timeline {
       const endsInGap = chapter.isThinned || (chapters[at + 1]?.isAfterGap ?? (nextEpoch === 0 && !isAlive));
       return { chapter, since: sinceOf(chapter), floor, endsInGap, end: undefined };
     });
-    const end = spans.reduce((time, span) => Math.max(time, latestOf(span) + 1), endedAt);
+    const stored = spans.reduce((time, span) => Math.max(time, latestOf(span) + 1), endedAt);
+    const end = Math.max(floor, Math.min(this.#ends.get(epoch) ?? stored, stored + END_AHEAD_MS));
     for (const span of spans) this.spans.push(nextEpoch > 0 && epoch < this.#epoch ? { ...span, end } : span);
+  }
+
+  /** By epoch. */
+  get ends(): Map<number, number> {
+    return new Map(this.spans.flatMap(({ chapter, end }) => (end === undefined ? [] : [[chapter.epoch, end]])));
   }
 
   /** The earliest time in reach. */
