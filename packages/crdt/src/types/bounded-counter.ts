@@ -37,8 +37,9 @@ export interface BoundedCounterMutator extends BoundedCounterView {
   transfer(to: Actor, amount: number): void;
   /**
    * Takes over all known rights of a stopped actor, and returns their amount. Without a roster, a member that has
-   * caught up with all others may reclaim from its own earlier processes and what it has inherited, and the only member from any
-   * former member. Other calls fail with `NO_MEMBERSHIP`, as do all calls for the rights of a linked member's running process.
+   * caught up with all others may reclaim from its own earlier processes and what it has inherited, and the first voter from a
+   * removed member. Other calls fail with `NO_MEMBERSHIP`. So do all calls for the rights of another member's running process, or of a
+   * member that is not linked and has neither left nor been removed.
    *
    * The bound holds only if that actor never writes again, all its writes are known here, and no other actor reclaims
    * the same rights concurrently. Do not reclaim from an earlier incarnation of this node without checking: it may

@@ -187,6 +187,19 @@ test("a single daemon reclaims its stock after a restart", { tags: "deep" }, asy
   expect(await a.run("get", "shop/stock")).toBe("9\nexit 0");
 });
 
+test("one of the remaining daemons reclaims the stock of a removed one", { tags: "deep" }, async () => {
+  const ann = await new TestDaemon().start({ name: "ann", allowAny: true });
+  const bob = await new TestDaemon().start({ name: "bob", allowAny: true, peer: [ann.address] });
+  const cat = await new TestDaemon().start({ name: "cat", peer: [ann.address, bob.address] });
+  await expect.poll(async () => (await (await ann.get("/v1/members")).text()).match(/"votes":true/g)).toHaveLength(3);
+  await cat.run("do", "shop/stock", "increment", "10", "--type", "boundedcounter", "--ack", "all");
+  const [actor = ""] = /"[\da-f]{32}"/.exec(await cat.run("do", "shop/stock", "holders")) ?? [];
+  expect(await ann.run("members", "remove", cat.id)).toContain("exit 0");
+  const [first, second] = ann.id < bob.id ? [ann, bob] : [bob, ann];
+  await expect.poll(() => second.run("do", "shop/stock", "reclaim", actor)).toContain(`at member ${first.id}`);
+  await expect.poll(() => first.run("do", "shop/stock", "reclaim", actor)).toBe("10\nexit 0");
+});
+
 test("a removed daemon refuses writes until it is added again, also after a restart", { tags: "deep" }, async () => {
   const ofAnn = { name: "ann", allowAny: true, drain: "off" };
   const ann = await new TestDaemon().start(ofAnn);

@@ -19,8 +19,13 @@ export interface ActorOwner {
 }
 
 export function ownerOf({ role: { driver }, members }: NodeServices, actor: Actor): ActorOwner {
-  const { known } = members.membership;
-  const candidates = [driver.id, ...driver.core.peers.keys(), ...known.ids, ...known.former()];
+  const { known, votes } = members.membership;
+  const named = [
+    ...known.standings.keys(),
+    ...(votes?.list.voters ?? []),
+    ...[...driver.options.rosters.values()].flat(),
+  ];
+  const candidates = [driver.id, ...driver.core.peers.keys(), ...known.ids, ...known.former(), ...named];
   const member = candidates.find((id) => isActorOf(actor, id));
   if (member === undefined) return { member, state: "unknown" };
   if (actor === inheritanceActor(nodeDigits(member))) return { member, state: "inherited" };

@@ -163,7 +163,7 @@ test("a member reclaims its former rights only once it has caught up, and no oth
   const reclaim = async (node: Node) =>
     (await node.open(ID, boundedCounter)).mutate((stock) => stock.reclaim(actor)).result;
   await expect(reclaim(a)).rejects.toThrow("b may hold later writes");
-  await expect(reclaim(b)).rejects.toThrow("has no roster");
+  await expect(reclaim(b)).rejects.toThrow("member a, which is not connected");
   await a.connect("memory:/b");
   await expect.poll(() => reclaim(a)).toBe(10);
 });
