@@ -9,6 +9,7 @@ import { levelStorage } from "@coppice/storage/level";
 import { expect, onTestFinished, test } from "vitest";
 import { exportDirectory } from "../daemon/offline.ts";
 import { TOKEN, serve } from "../http/gateway.test-support.ts";
+import { EXIT } from "./failure.ts";
 import { run } from "./program.ts";
 
 async function output(...args: string[]): Promise<{ status: number; out: string; err: string }> {
@@ -142,7 +143,10 @@ test.for(["import", "restore"])(
     await output(...args);
     expect(JSON.parse((await output(...args)).out)).toMatchObject({ present: 3, overwritten: 0 });
     const { out, err } = await output(...args, "--renew");
-    expect([JSON.parse(out), err]).toMatchObject([{ present: 0, overwritten: 3 }, ""]);
+    expect([JSON.parse(out), err]).toMatchObject([
+      { present: 0, overwritten: 3 },
+      expect.stringMatching(/^warning: every node drops.*\n$/),
+    ]);
   },
 );
 
@@ -157,13 +161,16 @@ test(
     expect(await output("import", older, ...data)).toMatchObject({ status: 0 });
     expect(await output("import", newer, ...data)).toMatchObject({
       status: 6,
-      err: expect.stringContaining("n/a is already stored with other content: overwrite existing groups") as string,
+      err: expect.stringMatching(
+        /n\/a is already stored with other content: skip .* keep .* every node drop/,
+      ) as string,
     });
     expect(await output("import", newer, "--skip-existing", ...data)).toMatchObject({
       out: "3 groups: 0 imported, 0 replaced, 0 present, 3 skipped, 0 deleted\n",
     });
     expect(await output("import", newer, "--overwrite", ...data)).toMatchObject({
       out: "3 groups: 0 imported, 3 replaced, 0 present, 0 skipped, 0 deleted\n",
+      err: "warning: every node drops its later writes to the replaced groups (3), even acknowledged ones.\n",
     });
   },
 );
@@ -182,4 +189,9 @@ test.each(["restore", "import"])("%s says that its result is partial if it ends 
   };
   expect(await errorOf(3)).not.toContain("partial");
   expect(await errorOf(-1)).toMatch(/partial.*again/);
+});
+
+test("the help names every exit status", async () => {
+  const { out } = await output("--help");
+  for (const status of Object.values(EXIT)) expect(out).toContain(` ${status}  `);
 });

@@ -34,7 +34,8 @@ Exit statuses:
   1  failed                                   6  conflict: other type, deleted, in use
   2  invalid arguments or settings            7  applied, but not acknowledged as asked
   3  node is unreachable                      8  unavailable: storage, peers, timeout
-  4  refused: token or permission           130 interrupted
+  4  refused: token or permission             9  take: the value is too low
+                                            130  interrupted
 
 COPPICE_DATA names the data directory where --data does not.`;
 

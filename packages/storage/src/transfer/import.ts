@@ -22,7 +22,7 @@ export interface ImportOptions {
   readonly prefix?: GroupId;
   /**
    * Replaces groups that are stored with other content, and deletes those that are deleted in the export. Each starts a
-   * new epoch, so that peers replace their copies instead of merging; the caller supplies the digest function. By
+   * new epoch, so that peers replace their copies and drop their later writes; the caller supplies the digest function. By
    * default, such groups are refused.
    */
   readonly overwrite?: { readonly digest: (meta: Omit<GroupMeta, "digest">) => Digest };
@@ -235,7 +235,8 @@ async function planConflict(
     if (commit !== undefined) return commit === "present" ? { outcome: commit } : { outcome: "imported", commit };
   }
   const reason = isLiving(epoch) ? "is already stored with other content" : "was deleted since";
-  const advice = "overwrite existing groups, or skip existing ones";
+  const advice =
+    "skip existing groups to keep their later writes, or overwrite them, which makes every node drop its later writes to them";
   throw new StorageError("EXISTS", `${formatGroupId(id)} ${reason}: ${advice}`);
 }
 

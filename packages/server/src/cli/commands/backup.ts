@@ -16,7 +16,9 @@ import {
   EMPTY_NEWER_HELP,
   FRESH_HELP,
   type OfflineOptions,
+  OVERWRITE_HELP,
   RENEW_HELP,
+  SKIP_HELP,
   offline,
   withStorage,
   withWarnings,
@@ -74,16 +76,16 @@ function restoreCommand(program: Command, { streams }: CliContext): void {
     .summary("restore a backup, optionally to an earlier time")
     .description(
       "Writes the groups of a backup into a new or existing data directory whose node is stopped. With --at, " +
-        "each group is restored as of that time and starts a new epoch, so peers drop their later writes. Fails " +
-        "if the history in the backup does not go back that far. --dry-run lists the earliest time for each " +
-        "group.",
+        "each group is restored as of that time. Fails if the history in the backup does not go back that far. " +
+        "--dry-run lists the earliest time for each group. With --at or --renew every group starts a new epoch, " +
+        "and with --overwrite every replaced group does. All nodes then drop their later writes to these groups.",
     )
     .argument("<file>", "a file from `coppice backup`, or a scheduled backup, also in s3://")
     .option("--at <time>", TIME_HELP, parseTime)
     .option("--dry-run", "only print what would be restored")
     .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupPrefix)
-    .option("--overwrite", "replace groups that exist with other content")
-    .option("--skip-existing", "skip such groups")
+    .option("--overwrite", OVERWRITE_HELP)
+    .option("--skip-existing", SKIP_HELP)
     .option("--fresh", FRESH_HELP)
     .option("--renew", `${RENEW_HELP}; --at implies it`)
     .addOption(new Option("--empty-newer", EMPTY_NEWER_HELP).conflicts("skipUnreachable"))

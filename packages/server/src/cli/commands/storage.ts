@@ -37,6 +37,8 @@ interface ImportOptions extends CheckOptions {
 export const EMPTY_NEWER_HELP =
   "empty the groups with the prefix that were created later, such as a table's partitions";
 export const FRESH_HELP = "create the storages of the data directory that are missing, as after the loss of a volume";
+export const OVERWRITE_HELP = "replace groups that exist with other content; every node drops its later writes to them";
+export const SKIP_HELP = "skip such groups, which keeps their later writes";
 export const RENEW_HELP = "start a new epoch for every group, so that peers and clients replace their copies";
 
 export function storageCommands(program: Command, context: CliContext): void {
@@ -155,8 +157,8 @@ function importCommand(program: Command, { streams }: CliContext): void {
     )
     .argument("<file>", "a file from `coppice export`, or - for standard input")
     .option("--prefix <id>", "only groups with this prefix, as for `groups`", groupPrefix)
-    .option("--overwrite", "replace groups that exist with other content, here and on peers")
-    .option("--skip-existing", "skip such groups")
+    .option("--overwrite", OVERWRITE_HELP)
+    .option("--skip-existing", SKIP_HELP)
     .option("--fresh", FRESH_HELP)
     .option("--renew", RENEW_HELP)
     .option("--empty-newer", EMPTY_NEWER_HELP)
@@ -183,7 +185,7 @@ function importCommand(program: Command, { streams }: CliContext): void {
   });
 }
 
-/** Runs an import, and warns if it ends after only some groups, or if its epochs are ahead of the clock. */
+/** Runs an import, and warns if it ends after only some groups, if it replaces groups, or if its epochs are ahead of the clock. */
 export async function withWarnings(
   streams: Streams,
   work: (onProgress: () => void) => Promise<ImportReport>,
@@ -194,6 +196,10 @@ export async function withWarnings(
     if (hasBegun) streams.err(`warning: the result is partial: some groups may not be written. ${remedy}.\n`);
     throw error;
   });
+  if (report.overwritten > 0)
+    streams.err(
+      `warning: every node drops its later writes to the replaced groups (${report.overwritten}), even acknowledged ones.\n`,
+    );
   warnOfEpochs(streams, report);
   return report;
 }
