@@ -177,8 +177,7 @@ export class Membership {
     const { core, self } = this.#environment;
     if (id === self || core.peers.members.has(id)) return false;
     const wasKnown = this.standings?.forget(id) === true || this.votes?.list.voters.includes(id) === true;
-    this.votes?.remove(id, "forgotten", force);
-    return wasKnown;
+    return this.votes?.remove(id, "forgotten", force) === true || wasKnown;
   }
 
   /** The lasting members that this node expects, and that have no link or cannot store. */

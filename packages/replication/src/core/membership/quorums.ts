@@ -10,6 +10,7 @@ import type { Votes } from "./votes.ts";
 
 const ROSTER = "give every node the option rosters, or every daemon the domain's setting roster";
 const REMOVE = 'remove a lost member with "coppice members remove", or forgetMember';
+const FORCE = '"coppice members remove PEERID --force", or forgetMember with { force: true }';
 
 export class Quorums {
   readonly #votes: Votes;
@@ -99,10 +100,8 @@ export class Quorums {
     const votes = this.#votes;
     const { voters } = votes.list;
     const lacking = votes.lacking().join(", ");
-    if (lacking !== "") {
-      const force = '"coppice members remove PEERID --force", or forgetMember with { force: true }';
-      return `too few of the former voters remain; add ${lacking} again, or give up the writes that only they have with ${force}`;
-    }
+    if (lacking !== "")
+      return `too few of the former voters remain; add ${lacking} again, or give up the writes that only they have with ${FORCE}`;
     if (voters.length === 0) {
       const first = firstVoters(votes.founding);
       const awaited = "awaited" in first ? first.awaited.join(", ") : "";
@@ -114,9 +113,11 @@ export class Quorums {
       .filter(([, state]) => state !== undefined);
     if (states.length === 0) return "all voters have answered, but a transfer or this node's storage has not finished";
     const isCatchingUp = states.some(([, state]) => state?.endsWith("catching up"));
-    const remedy = isCatchingUp
-      ? `; to catch up, a voter needs a link to all others, so connect them, or ${REMOVE}`
-      : "";
+    const absent = voters.filter((id) => id !== this.#self && !this.#linked.has(id));
+    let remedy = isCatchingUp ? `; to catch up, a voter needs a link to all others, so connect them, or ${REMOVE}` : "";
+    // The guard would refuse a removal without force.
+    if (2 * absent.length >= voters.length)
+      remedy = `; start or connect the missing voters, or, only if they are lost for good, remove them with ${FORCE}`;
     return `it awaits ${states.map(([id, state]) => `${id} (${state})`).join(", ")}${remedy}`;
   }
 }

@@ -124,14 +124,18 @@ export class Votes {
     else if (this.#degraded.size < this.#degraded.add(key).size) this.#doubt();
   }
 
-  /** An operator has removed a member. With `force`, the voters go on without the writes that only former voters have. */
-  remove(id: PeerId, state: "abstains" | "forgotten", force: boolean): void {
+  /**
+   * An operator has removed a member. With `force`, the voters go on without the writes that only former voters have. Returns whether
+   * the force was needed.
+   */
+  remove(id: PeerId, state: "abstains" | "forgotten", force: boolean): boolean {
     const { list } = this;
     const present = list.seatOf(id)?.state;
     if (present === "votes" || (state === "forgotten" && present !== state)) this.#merge([this.#seat(id, state)]);
-    if (force)
-      this.#merge(this.lacking().map((peer) => this.#seat(peer, list.seatOf(peer)?.state ?? "abstains", true)));
+    const excused = force ? this.lacking() : [];
+    if (force) this.#merge(excused.map((peer) => this.#seat(peer, list.seatOf(peer)?.state ?? "abstains", true)));
     this.advance();
+    return excused.length > 0;
   }
 
   /**

@@ -85,9 +85,10 @@ test("one of two voters goes on alone only by force, or after the other has left
   await using grove = new Grove();
   const [a] = (await cluster(grove, "a", "b")) as [Node];
   await stop(grove, "b", a);
-  a.forgetMember("b");
+  await expect(read(a, 50)).rejects.toThrow(/awaits b \(not connected\).*members remove PEERID --force/);
+  expect([a.forgetMember("b"), a.forgetMember("b")]).toEqual([true, false]);
   await expect(read(a, 300)).rejects.toThrow(/too few of the former voters remain; add b again/);
-  a.forgetMember("b", { force: true });
+  expect([a.forgetMember("b", { force: true }), a.forgetMember("b", { force: true })]).toEqual([true, false]);
   expect(await read(a)).toBe(1);
   const c = await grove.start("c", ["a"]);
   await expect.poll(() => votersAt(a)).toBe("a,c");

@@ -321,7 +321,8 @@ export class Node extends BaseNode {
    * The member also loses its vote. If no majority of the former voters remains, as with one of two, calls for `"majority"` and
    * `"all"` time out until it returns, or until you repeat the call with `force`.
    *
-   * Returns false if the member is linked or unknown. Throws `INVALID_OPTIONS` or `CLOSED`.
+   * Returns true if it has removed a known member, or if `force` has let the remaining voters go on. Returns false otherwise, and always
+   * for a linked member. Throws `INVALID_OPTIONS` or `CLOSED`.
    */
   forgetMember(peer: PeerId, options: ForgetMemberOptions = {}): boolean {
     this.#driver.checkOpen();

@@ -20,7 +20,7 @@ export function getCommand(program: Command, { streams }: CliContext): void {
     .argument("[key...]", "the path into the value, one key at a time")
     .option(
       "--consistency <level>",
-      "the peers to ask first: a number of peers, or majority or all of the roster",
+      "the peers to ask first: a number of peers, or majority or all of the voters or the roster",
       parseConsistency,
     )
     .addOption(

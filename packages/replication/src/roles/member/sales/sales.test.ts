@@ -1,5 +1,6 @@
 import { gCounter, pnCounter } from "@coppice/crdt";
 import { memoryStorage } from "@coppice/storage";
+import { SimulatedDisk } from "@coppice/storage/testing";
 import { describe, expect, it } from "vitest";
 import { createClient } from "../../../create-client.ts";
 import { Grove } from "../../../node/nodes.test-support.ts";
@@ -57,6 +58,19 @@ describe("take", () => {
       await expect(shop.at("a").take(amount, { timeoutMs: 20 })).rejects.toMatchObject({ code: "TIMEOUT" });
     expect(shop.at("a").digest()).toBe(digest);
     expect(await shop.at("b").take(5)).toBe(true);
+  });
+
+  it("names the lost one of two voters and the remedy, also to a buyer that waits less than its round", async () => {
+    await using grove = new Grove();
+    const options = () => ({ types: [pnCounter], storage: new SimulatedDisk().backend() });
+    const a = await grove.start("a", [], options());
+    await grove.start("b", ["a"], options());
+    const stock = await a.open(TEA, pnCounter);
+    await stock.mutate((counter) => counter.increment(5), { ack: { replicas: "all" } });
+    await grove.stop("b");
+    await expect.poll(() => a.peers()).toEqual([]);
+    const advice = /awaits b \(not connected\).*members remove PEERID --force/;
+    await Promise.all([10, 200].map((timeoutMs) => expect(stock.take(1, { timeoutMs })).rejects.toThrow(advice)));
   });
 
   it("gives back the amount of a buyer that aborts and closes its handle", async () => {

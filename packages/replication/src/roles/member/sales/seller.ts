@@ -8,7 +8,7 @@
  * Only the process that has decremented gives back, once, and only to a state that has the decrement.
  */
 import type { PnCounterMutator, PnCounterView } from "@coppice/crdt";
-import { formatGroupId } from "@coppice/storage";
+import { domainOf, encodeGroupId, formatGroupId } from "@coppice/storage";
 import { nextTurn } from "@coppice/storage/basics";
 import { pause, waitFor } from "../../../basics/waiting.ts";
 import type { Issued } from "../../../core/group/incarnation.ts";
@@ -79,7 +79,7 @@ export class Seller {
     };
     const late = (): Error => {
       const cause = this.#collisions > 0 ? "buyers at other members compete for the rest" : "no majority has answered";
-      return this.#timedOut(`${cause} within ${timeoutMs} ms`);
+      return this.#timedOut(`${cause} within ${timeoutMs} ms${this.#collisions > 0 ? "" : this.#awaited()}`);
     };
     const { environment } = this.#host;
     await waitFor({ environment, timeoutMs: Math.min(timeoutMs + GRACE_MS, 2 ** 31 - 1), signal, begin, late });
@@ -186,6 +186,17 @@ export class Seller {
     if (error.code !== "APPLIED_NOT_DURABLE") return error;
     const message = `${this.#nothingTaken()}: this node could not store the sale; repair its storage, or use another member`;
     return new ReplicationError("STORAGE_FAILED", message, { cause: error.cause });
+  }
+
+  /** For a buyer whose time ends before that of the round. */
+  #awaited(): string {
+    const { environment, id } = this.#host;
+    try {
+      const voters = environment.voters?.({ id, key: encodeGroupId(id), domain: domainOf(id) }, "majority")?.voters;
+      return voters === undefined ? "" : `; ${voters.explain([])}`;
+    } catch (error) {
+      return `; ${(error as Error).message}`;
+    }
   }
 
   #timedOut(cause: string): ReplicationError {
