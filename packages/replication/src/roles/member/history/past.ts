@@ -39,8 +39,8 @@ export interface PastEnvironment {
 export class Past {
   readonly #environment: PastEnvironment;
   readonly #topic: Topic<Question, Answer>;
-  /** The ends of the lives that the member has ended itself, by epoch. */
-  readonly #ends: Topic<{ readonly key: string }, (readonly [epoch: number, end: number])[]>;
+  /** When the member has stored the end of each life, and whether it has ended that life itself. */
+  readonly #ends: Topic<{ readonly key: string }, (readonly [epoch: number, end: number, isAuthor: boolean])[]>;
   /** The keys of the groups that may have been deleted since a time. */
   readonly #deleted: Topic<{ readonly selection: string; readonly from: number }, string[]>;
 
@@ -58,7 +58,7 @@ export class Past {
       answer: async ({ key }) => {
         await environment.driver.committed();
         const [{ ends }, own] = await Promise.all([this.#own(decodeGroupKey(key)), environment.authors.endedHere(key)]);
-        return [...ends].filter(([epoch]) => own.has(epoch));
+        return [...ends].map(([epoch, end]) => [epoch, end, own.has(epoch)] as const);
       },
     });
     this.#deleted = environment.exchange.serve({
@@ -77,7 +77,7 @@ export class Past {
     return new Timeline(chapters, epoch);
   }
 
-  /** Call after the changes so far are committed. A deletion has its author's time, if that member is connected. */
+  /** Call after the changes so far are committed. A deletion has its author's time, or else the earliest that a connected member knows. */
   async timeline(id: GroupId, call: Call): Promise<Timeline> {
     const [{ authors, exchange }, key] = [this.#environment, encodeGroupId(id)];
     const { chapters, epoch } = await (await this.#environment.archiveOf(id)).chapters(id);
@@ -86,8 +86,13 @@ export class Past {
     const endedHere = await authors.endedHere(key);
     if ([...own.ends.keys()].every((each) => endedHere.has(each))) return own;
     const told = (await exchange.askAll(this.#ends, { key }, call)).flatMap(([, ends]) => ends);
-    const earliestLast = told.filter(([each]) => !endedHere.has(each)).toSorted((a, b) => b[1] - a[1]);
-    return new Timeline(chapters, epoch, new Map(earliestLast));
+    const ends = own.ends;
+    for (const [life, stored] of ends) {
+      const ofLife = endedHere.has(life) ? [] : told.filter(([each]) => each === life);
+      const ofAuthors = ofLife.filter(([, , isAuthor]) => isAuthor).map(([, end]) => end);
+      ends.set(life, Math.min(...(ofAuthors.length > 0 ? ofAuthors : [stored, ...ofLife.map(([, end]) => end)])));
+    }
+    return new Timeline(chapters, epoch, ends);
   }
 
   /** The groups of {@link changedSince}, and those whose deletion only another member can date, such as one before this member joined. */

@@ -204,7 +204,9 @@ function nameOf(point: Point): string {
 /** Without its author, a deletion has the time at which it arrived, so a span that was meant to cover it may not. */
 function laterEnd({ ends }: Timeline, { epoch }: Point): string | undefined {
   const end = ends.get(epoch);
-  return end === undefined ? undefined : `it was deleted or restored after that span, at ${timeText(end)}`;
+  if (end === undefined) return undefined;
+  const cause = "a deletion has the time of its arrival while the deleting member is not connected";
+  return `it was deleted or restored after that span, at ${timeText(end)}; ${cause}, so pass that time to take it back`;
 }
 
 function undoName(before: Point, after: Point): string {
