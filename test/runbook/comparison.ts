@@ -34,7 +34,10 @@ export async function compare(nodes: readonly Endpoint[], ledger: Ledger, loss: 
 export async function untilEqual(list: () => Promise<Contents>[]): Promise<string[]> {
   let unequal: string[] = [];
   const agree = async (): Promise<boolean> => {
-    unequal = unequalGroups(await Promise.all(list()));
+    // A new member lists nothing during its first copy.
+    unequal = await Promise.all(list()).then(unequalGroups, (error: Error) =>
+      error.message.includes('"NOT_READY"') ? [error.message] : Promise.reject(error),
+    );
     return unequal.length === 0;
   };
   await until(agree, HANG_MS, POLL_MS);

@@ -220,6 +220,7 @@ class MajorityWorld extends MembershipWorld {
       if (site.hasMetCluster) this.unname(site);
       for (const { name } of staying) if (name < site.name && !site.dials.has(name)) void site.dial(name);
     }
+    this.#forgetUnannounced(staying);
     const unrest = await super.unrest();
     if (unrest !== undefined || staying.every(({ isEphemeral }) => isEphemeral)) return unrest;
     const failure = await this.#callEverywhere(staying);
@@ -228,10 +229,10 @@ class MajorityWorld extends MembershipWorld {
     return undefined;
   }
 
-  /** A voter may have told its leave only to members that were then removed. To the others it is lost, and the error names it. */
+  /** A member may have told its leave to nobody that stays. To those it is lost, so the operator forgets it, as their errors advise. */
   #forgetUnannounced(staying: readonly Site[]): void {
     const nodes = staying.flatMap(({ node }) => node ?? []);
-    for (const { name } of this.banned.size === 0 ? [] : this.sites.filter(({ hasLeft }) => hasLeft)) {
+    for (const { name } of this.sites.filter(({ hasLeft }) => hasLeft)) {
       if (nodes.some((node) => new NodeInternals(node).membership.known.hasLeft(name))) continue;
       if (nodes.some((node) => node.forgetMember(name))) this.count("unannounced leave", name);
     }
@@ -256,7 +257,6 @@ class MajorityWorld extends MembershipWorld {
     );
     const index = failures.findIndex((failure) => failure !== "");
     if (index < 0) return undefined;
-    this.#forgetUnannounced(staying);
     const votes = votesOf(staying[index] as Site);
     const [lacks] = votes?.lacking() ?? [];
     if (lacks !== undefined && this.#hasShrunk && !staying.some(({ name }) => votes?.lacking().includes(name))) {
