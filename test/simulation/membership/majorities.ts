@@ -221,6 +221,7 @@ class MajorityWorld extends MembershipWorld {
       for (const { name } of staying) if (name < site.name && !site.dials.has(name)) void site.dial(name);
     }
     this.#forgetUnannounced(staying);
+    if (staying.length === 1) await this.#startAlone(staying[0] as Site);
     const unrest = await super.unrest();
     if (unrest !== undefined || staying.every(({ isEphemeral }) => isEphemeral)) return unrest;
     const failure = await this.#callEverywhere(staying);
@@ -236,6 +237,14 @@ class MajorityWorld extends MembershipWorld {
       if (nodes.some((node) => new NodeInternals(node).membership.known.hasLeft(name))) continue;
       if (nodes.some((node) => node.forgetMember(name))) this.count("unannounced leave", name);
     }
+  }
+
+  /** The last member founds nothing while it is set up to join a cluster. The operator restarts it without peers. */
+  async #startAlone(site: Site): Promise<void> {
+    if (site.node?.phase !== "new" || new NodeInternals(site.node).membership.approach !== "dials") return;
+    site.kill();
+    site.dials.clear();
+    await this.start(site);
   }
 
   /** Returns why a call has failed. If the guard keeps refusing, the operator overrides it. */
