@@ -238,7 +238,7 @@ test("a deletion has its author's time on every member, and a new member refuses
   await a.delete(FLAGS);
   await vi.waitFor(() => expect(witness.group(FLAGS)?.phase).toBe("deleted"));
   await witness.sync();
-  const [{ from = 0, to = 0 } = {}] = await a.history.changes(FLAGS);
+  const { from = 0, to = 0 } = (await a.history.changes(FLAGS))[0] ?? {};
   const later = stage.pass(DAY_MS);
   b = await stage.member("b");
   const c = await stage.member("c");
