@@ -232,7 +232,7 @@ class MajorityWorld extends MembershipWorld {
 
   /** A member may have told its leave to nobody that stays. To those it is lost, so the operator forgets it, as their errors advise. */
   #forgetUnannounced(staying: readonly Site[]): void {
-    const nodes = staying.flatMap(({ node }) => node ?? []);
+    const nodes = staying.flatMap((site) => (votesOf(site) && site.node) ?? []);
     for (const { name } of this.sites.filter(({ hasLeft }) => hasLeft)) {
       if (nodes.some((node) => new NodeInternals(node).membership.known.hasLeft(name))) continue;
       if (nodes.some((node) => node.forgetMember(name))) this.count("unannounced leave", name);
