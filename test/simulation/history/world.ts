@@ -181,7 +181,7 @@ export class World {
 
   count(what: string, details: string): void {
     this.counts.set(what, (this.counts.get(what) ?? 0) + 1);
-    this.trace?.(`${new Date().toISOString().slice(14, 23)} ${what}: ${details}`);
+    this.trace?.(`${new Date(Date.now()).toISOString().slice(14, 23)} ${what}: ${details}`);
   }
 
   violate(invariant: number | "errors", message: string): void {

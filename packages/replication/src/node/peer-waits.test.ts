@@ -37,10 +37,12 @@ describe("with the node's clock stopped", () => {
     roleOf(b).driver.stopClock();
     const timers = vi.spyOn(roleOf(b).driver, "startTimer");
     const synced = views.synced();
+    expect(timers).not.toHaveBeenCalled();
     await b.connect("memory:/a");
     await ghost.leave();
     await synced;
-    expect([views.value(), timers.mock.calls.length]).toEqual([3, 0]);
+    // The one timer is that of the new link's comparison of erasures.
+    expect([views.value(), timers.mock.calls.map(([delayMs]) => delayMs)]).toEqual([3, [10_000]]);
     expect(roleOf(b).driver.subscriptions.ticks.size).toBe(0);
   });
 

@@ -89,8 +89,8 @@ test("a group is restored as it was, from a journal that begins with it", { tags
   expect(await valuesAt(backup, T3)).toEqual({ n: 3, late: 1 });
 });
 
-test("the journal reaches back to the older snapshot, and no further", { tags: "deep" }, async () => {
-  const past = new Past();
+test("without a history, a backup reaches back to the older snapshot, and no further", { tags: "deep" }, async () => {
+  const past = new Past({ historyMs: 0 });
   const node = await past.node;
   for (const at of [T1, T2, T3]) {
     await past.count("n", at);

@@ -93,7 +93,8 @@ test("members that differ in more writers than a sketch holds exchange a larger 
   using clock = stoppedClock();
   await using app = new Application();
   await app.start("a", [], { storage: await agedCounter(ID, 1000) });
-  const b = await app.start("b", ["a"], { storage: await agedCounter(ID, 950) });
+  // With one domain it has no vote. A new voter would also exchange whole vectors, once.
+  const b = await app.start("b", ["a"], { storage: await agedCounter(ID, 950), domains: ["views"] });
   await clock.advance(40);
   expect((await b.open(ID, gCounter)).value()).toBe(1000);
   expect(b.peers()[0]?.bytesOut).toBeLessThan(10_000);

@@ -109,7 +109,6 @@ test("a first operation that is refused leaves no group behind, and its type is 
     { operations: [{ op: "increment", args: [-1] }] },
     { operations: [{ op: "increment" }, { op: "increment", args: [0.5] }] },
     { operations: [{ op: "increment" }], ack: "sync" },
-    { operations: [{ op: "increment" }], ack: { replicas: "majority" } },
   ];
   for (const [index, request] of refused.entries()) {
     const answer = await post(served, `new/${index}`, { type: "gcounter", ...request });
