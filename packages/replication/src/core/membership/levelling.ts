@@ -9,7 +9,6 @@ import type { PeerId } from "../../transport.ts";
 import { COUNTED, JOURNAL_TAIL } from "../directory/group-rows.ts";
 import type { CoreEnvironment } from "../peers/core-environment.ts";
 import type { Peer } from "../peers/peer.ts";
-import type { Handover } from "../sync/consistency/handover.ts";
 import { encodeAnyMessage } from "../wire/member-codec.ts";
 import { LEVEL_BUCKETS_MAX, type LevelMessage, type Vector } from "../wire/messages.ts";
 
@@ -17,6 +16,14 @@ const GROUPS_PER_BUCKET = 16;
 const ASK_AGAIN_MS = 2000;
 /** A handover without progress starts again, because it may wait for events that this member has lost since. */
 const STALLED_MS = 10_000;
+
+/** See `sync/consistency/handover.ts`. */
+export interface Handover {
+  readonly left: number;
+  advance(peer: Peer): void;
+  onVector(peer: Peer, vector: Vector): void;
+  skip(key: string): void;
+}
 
 export interface LevellingEnvironment {
   readonly core: CoreEnvironment;

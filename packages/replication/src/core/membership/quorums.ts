@@ -3,7 +3,7 @@ import { Watchers } from "../../basics/watchers.ts";
 import { ReplicationError } from "../../error.ts";
 import type { PeerId } from "../../transport.ts";
 import type { Peer } from "../peers/peer.ts";
-import type { Quorum } from "../sync/consistency/member-reads.ts";
+import type { Quorum } from "../peers/quorum.ts";
 import { VOTERS_MAX, candidates, firstVoters } from "./founding.ts";
 import type { KnownMembers } from "./known-members.ts";
 import type { Votes } from "./votes.ts";

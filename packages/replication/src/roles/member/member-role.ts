@@ -6,7 +6,7 @@ import { openAccounts } from "#accounts";
 import { createAdmission } from "#heap";
 import { openHistory } from "#history";
 import type { Group } from "../../core/directory/group.ts";
-import type { Quorum } from "../../core/sync/consistency/member-reads.ts";
+import type { Quorum } from "../../core/peers/quorum.ts";
 import { ARRIVAL_NOTE } from "../../core/sync/deletions/awaited-restores.ts";
 import { DELETIONS_NOTE } from "../../core/sync/deletions/deletion-records.ts";
 import { CONFIRMED_NOTE } from "../../core/sync/consistency/stored-confirmations.ts";

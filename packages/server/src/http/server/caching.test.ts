@@ -25,7 +25,7 @@ test("no route allows a shared cache to store its response, with or without a to
   expect(routes).toEqual(expect.arrayContaining(["/v1/ready", "/v1/groups/{id}/watch", "/v1/dashboard/stream"]));
   for (const route of [...routes, "/v1/unknown", "/v1/groups/%zz"]) {
     const url = gateway.url + route.replaceAll(/\{\w+\}/g, "a");
-    const expected = route.endsWith("/value") ? REVALIDATED : NOT_STORED;
+    const expected = route.endsWith("{id}/value") ? REVALIDATED : NOT_STORED;
     const withToken = await headersOf(url, { headers: { authorization: `Bearer ${TOKEN}` } });
     const without = await headersOf(url, {});
     expect({ [route]: [withToken, without] }).toMatchObject({ [route]: [expected, NOT_STORED] });

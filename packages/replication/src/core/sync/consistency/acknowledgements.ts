@@ -11,7 +11,7 @@ import type { Ack, Events } from "../../wire/messages.ts";
 import type { Peer } from "../../peers/peer.ts";
 import type { Run } from "../../events/run.ts";
 import type { Responder } from "../responder.ts";
-import type { Quorum } from "./member-reads.ts";
+import type { Quorum } from "../../peers/quorum.ts";
 
 /** Which peers a write waits for. */
 export interface PeerAckLevel extends Quorum {

@@ -6,23 +6,7 @@ import type { Topic } from "../../peers/relay.ts";
 import { encodeMessage } from "../../wire/message-codec.ts";
 import type { PointMessage } from "../../wire/messages.ts";
 import type { Peer } from "../../peers/peer.ts";
-
-/** Which peers a call waits for. */
-export interface Quorum {
-  /** How many distinct peers must answer. */
-  readonly replicas: number;
-  /** The peers that count; undefined means all. */
-  readonly among: ReadonlySet<PeerId> | undefined;
-  /** Of a call that counts voters; see `Quorums`. */
-  readonly voters?: {
-    /** Only answers with this stamp count. */
-    readonly stamp: number;
-    /** Calls back when the call must drop its answers, and count by another quorum. Returns how to stop. */
-    follow(recount: (next: Quorum) => void): () => void;
-    /** Says whom the call awaits. */
-    explain(answered: readonly PeerId[]): string;
-  };
-}
+import type { Quorum } from "../../peers/quorum.ts";
 
 /** Which peers a read hears before it is answered. Without `among`, transient ones count only with `due`. */
 export interface ReadLevel extends Quorum {
