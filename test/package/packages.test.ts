@@ -30,7 +30,7 @@ function foreignTypes(file: string, seen = new Set<string>()): Set<string> {
   seen.add(file);
   // The examples in docstrings have imports too.
   const code = readFileSync(file, "utf8").replaceAll(/^ *\/?\*.*/gm, "");
-  for (const [, path = ""] of code.matchAll(/\b(?:from|import) ?\(?"([^"]+)"/g)) {
+  for (const [, path = ""] of code.matchAll(/(?<!")\b(?:from|import) ?\(?"([^"]+)"/g)) {
     if (path.startsWith(".")) {
       const next = join(dirname(file), path.replace(/(\.d)?\.[jt]s$/, ".d.ts"));
       for (const name of foreignTypes(next, seen)) found.add(name);
