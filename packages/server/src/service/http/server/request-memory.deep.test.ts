@@ -1,7 +1,7 @@
 // The bounds on bodies and unread responses, with a share of the heap that is made small.
 import { NodeInternals } from "@coppice/replication/internal";
 import { once } from "node:events";
-import { type IncomingMessage, request } from "node:http";
+import { Agent, type IncomingMessage, request } from "node:http";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createHttpClient } from "../../../library/http-client/index.ts";
 import { TOKEN, serve } from "../gateway.test-support.ts";
@@ -101,3 +101,29 @@ test.for([true, false])(
     expect([(await slow.head).statusCode, (await waiting).status]).toEqual([200, 200]);
   },
 );
+
+test.for([
+  ["a write", "groups/m/operations", { ...set("k", PAGE), value: true }, 200],
+  ["a refused write", "groups/m/operations", { operations: [{ op: "none", args: [PAGE] }] }, 422],
+  ["a batch", "batch", { requests: [{ group: "m", write: { ...set("k", PAGE), value: true } }] }, 200],
+  ["a read", "groups/m/value", undefined, 200],
+] as const)("an idle connection keeps nothing of %s", async ([, path, body, status]) => {
+  const { node, gateway, write } = await start();
+  const { heap } = new NodeInternals(node).userWrites.room!;
+  const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
+  const leaveIdle = async (connections: number) => {
+    for (let index = 0; index < connections; index++) {
+      const agent = new Agent({ keepAlive: true });
+      onTestFinished(() => agent.destroy());
+      const sent = request(`${gateway.url}/v1/${path}`, { method: body ? "POST" : "GET", headers, agent });
+      const [response] = (await once(sent.end(JSON.stringify(body)), "response")) as [IncomingMessage];
+      await once(response.resume(), "end");
+      expect(response.statusCode).toBe(status);
+    }
+    heap.collect();
+    return heap.liveBytes;
+  };
+  await write(set("k", PAGE));
+  const before = await leaveIdle(1);
+  expect((await leaveIdle(40)) - before).toBeLessThan(10 * PAGE.length);
+});

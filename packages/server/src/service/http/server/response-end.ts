@@ -8,9 +8,16 @@ const open = new WeakMap<Socket, Set<() => void>>();
 export function atResponseEnd({ raw, request }: FastifyReply, fn: () => unknown): void {
   const { socket } = request.raw;
   if (socket.destroyed || raw.writableFinished) return void fn();
-  const ends = open.get(socket) ?? new Set();
-  if (!open.has(socket)) socket.once("close", () => ends.forEach((each) => each()));
+  const ends = open.get(socket) ?? endsAtClose(socket);
   const end = (): void => void (ends.delete(end) && fn());
-  open.set(socket, ends.add(end));
+  ends.add(end);
   raw.once("close", end);
+}
+
+/** The listener lives as long as the connection. As a closure of `atResponseEnd`, it would keep the first request and its body. */
+function endsAtClose(socket: Socket): Set<() => void> {
+  const ends = new Set<() => void>();
+  open.set(socket, ends);
+  socket.once("close", () => ends.forEach((end) => end()));
+  return ends;
 }
