@@ -6,6 +6,7 @@ import { Server as TlsServer, createSecureContext } from "node:tls";
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, errorCodes, fastify } from "fastify";
 import { ServerError } from "../../../basics/error.ts";
 import { jsonTrouble, parseExactJson } from "@coppice/crdt";
+import { QUEUE_MS_MAX } from "./byte-pool.ts";
 import { NOT_CACHED } from "./caching.ts";
 import { limitConnections } from "./connections.ts";
 import { knownMethods } from "./known-methods.ts";
@@ -24,7 +25,8 @@ export interface AppOptions {
 }
 
 const HEADERS_TIMEOUT_MS = 10_000;
-const REQUEST_TIMEOUT_MS = 30_000;
+/** A body that has waited for room still has 30 s to arrive. Otherwise the sender would get 408 for the server's delay. */
+const REQUEST_TIMEOUT_MS = QUEUE_MS_MAX + 30_000;
 /** How late a timeout may be noticed. */
 const TIMEOUT_CHECK_MS = 2000;
 const TLS_VERSION_MIN = "TLSv1.2";

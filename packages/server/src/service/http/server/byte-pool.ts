@@ -2,6 +2,8 @@
 import { rateLimited } from "./rate-limited.ts";
 
 const RETRY_MS = 1000;
+/** The longest wait for room. The time that a request has to arrive includes it. */
+export const QUEUE_MS_MAX = 30_000;
 
 interface Use {
   bytes: number;
@@ -42,20 +44,20 @@ export class BytePool {
     else if (bytes > 0) this.#uses.set(owner, { bytes, waiting: new Set(), served: 0 });
   }
 
-  /** Waits for room, for as long as the queue moves. Rejects with `RATE_LIMITED` once it has stood still for `waitMs`. */
+  /** Waits for room. Rejects with `RATE_LIMITED` once the queue has stood still for `waitMs`, or after {@link QUEUE_MS_MAX}. */
   async take(owner: string, bytes: number, waitMs: number): Promise<void> {
     if (this.tryTake(owner, bytes)) return;
     const use = this.#uses.get(owner) as Use;
     await new Promise<void>((resolve, reject) => {
       let timer: NodeJS.Timeout;
-      const wait = (served: number): void => {
+      const wait = (served: number, leftMs: number): void => {
         timer = setTimeout(() => {
-          if (use.served > served) return wait(use.served);
+          if (use.served > served && leftMs >= waitMs) return wait(use.served, leftMs - waitMs);
           use.waiting.delete(attempt);
           reject(tooMuchAtOnce());
         }, waitMs).unref();
       };
-      wait(use.served);
+      wait(use.served, QUEUE_MS_MAX - waitMs);
       const attempt = (): boolean => {
         if (!this.tryTake(owner, bytes)) return false;
         clearTimeout(timer);
