@@ -108,3 +108,39 @@ test.each([
   });
   await expect(dialler.connect(multiaddr(address), undefined)).rejects.toThrow(`could not reach ${address}: ${reason}`);
 });
+
+test.for([
+  ["lasting", []],
+  ["wanted", ["NOT_ADMITTED"]],
+] as const)(
+  "the removal of a linked peer causes a notice only if its address is configured: %s",
+  async ([origin, due]) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const peer = "12D3KooWGzh3UkLxWKbQkYbW2VQqyYhWYbFVXnNZ4cVVaUAQLCGc";
+    const link = { peer, addresses: [] };
+    const codes: string[] = [];
+    let isRemoved = false;
+    const dialler = new Dialler({
+      self: "self",
+      dial: async () => ({ remotePeer: peer }) as never,
+      openStream: async () => ({}) as never,
+      open: async () => link as never,
+      linkTo: () => undefined,
+      wasEncrypted: () => false,
+      admit: () => {},
+      admits: () => !isRemoved,
+      isBanned: () => isRemoved,
+      notice: (code) => void codes.push(code),
+    });
+    const address = multiaddr(`/ip4/127.0.0.1/tcp/1/p2p/${peer}`);
+    if (origin === "wanted") dialler.connect(address, undefined).catch(() => {});
+    else dialler.follow(address, origin);
+    await vi.advanceTimersByTimeAsync(1000);
+    isRemoved = true;
+    dialler.onDown(link as never);
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(codes).toEqual(due);
+    dialler.stop();
+  },
+);

@@ -449,7 +449,9 @@ export class Dialler {
     // All nodes of a cluster may have the same list of addresses.
     const isOwn = /dial self/i.test(failure.message);
     target.isOwn ||= isOwn;
-    const isWorthNotice = (target.origin === "wanted" || target.hasLed || isLockedOut) && !isOwn && !isEarly;
+    // The address of a removed peer needs an action only if the user has configured it.
+    const isMissed = (target.hasLed || isLockedOut) && !(target.peer && this.#options.isBanned(target.peer));
+    const isWorthNotice = (target.origin === "wanted" || isMissed) && !isOwn && !isEarly;
     if (isWorthNotice && target.noticed !== failure.code) {
       this.#options.notice(failure.code, failure.message, target.peer);
       target.noticed = failure.code;
