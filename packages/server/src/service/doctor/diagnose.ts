@@ -123,6 +123,11 @@ export function isDialFailure(code: string): boolean {
   return ["DIAL_FAILED", "NOT_ADMITTED", "CLOCK_SKEW", "VERSION_MISMATCH"].includes(code);
 }
 
+/** Whether a notice is of a failed dial from before the member entered its present state, so that it does not explain that state. */
+export function isFormerDialFailure({ peer, code, at }: LoggedNotice, member: Member): boolean {
+  return peer === member.peer && isDialFailure(code) && at <= Date.parse(member.since) - OFFSET_MS_MAX;
+}
+
 export function certificate({
   certificateEnd,
   isHttpRemote,
@@ -191,7 +196,7 @@ export function reach(name: string): string {
 function missing(member: Member, { notices, now }: ConditionFacts): Result {
   const since = Date.parse(member.since);
   const last = notices.find(
-    ({ peer, code, at }) => peer === member.peer && isDialFailure(code) && at > since - OFFSET_MS_MAX,
+    (notice) => notice.peer === member.peer && isDialFailure(notice.code) && !isFormerDialFailure(notice, member),
   );
   const behind = member.behindGroups === null ? "" : `, ${counted(member.behindGroups, "group")} behind`;
   const message = `${displayName(member)} has been missing for ${duration(now - since)}${behind}${last === undefined ? "" : `: ${last.message}`}`;

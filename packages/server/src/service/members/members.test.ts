@@ -1,7 +1,8 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { NoticeLog } from "../../basics/notice-log.ts";
 import { daemonOptions } from "../start/daemon-options.ts";
 import { run } from "../cli/program.ts";
 import { runDaemon } from "../daemon/daemon.ts";
@@ -127,6 +128,24 @@ test(
     await cat.lists("cat self", "ann linked", "bob linked");
   },
 );
+
+test("the dashboard shows the failed dials of a member's present absence only", { tags: "deep" }, async () => {
+  const ann = await new TestDaemon().start({ name: "ann", allowAny: true });
+  const bob = await new TestDaemon().start({ name: "bob", peer: [ann.address] });
+  await ann.lists("ann self", "bob linked");
+  const failed = (message: string, at: number) => ({ code: "DIAL_FAILED", peer: bob.id, message, at });
+  const former = failed("former", Date.now() - 60_000);
+  const latest = vi.spyOn(NoticeLog.prototype, "latest").mockImplementation(() => [failed("now", Date.now()), former]);
+  onTestFinished(() => latest.mockRestore());
+  await bob.stop();
+  await ann.lists("ann self", "bob missing");
+  let [text, overview] = ["", undefined as string | undefined];
+  for await (const chunk of (await ann.get("/v1/dashboard/stream")).body ?? []) {
+    overview = /event: overview\ndata: (.*)\n/.exec((text += Buffer.from(chunk).toString()))?.[1];
+    if (overview !== undefined) break;
+  }
+  expect(JSON.parse(overview ?? "").notices).toMatchObject([{ message: "now" }]);
+});
 
 test("an invited member keeps its label after a restart", { tags: "deep" }, async () => {
   const oslo = await new TestDaemon().start({});

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Condition, FeedStatus } from "@coppice/replication";
 import { NodeInternals } from "@coppice/replication/internal";
-import { isDialFailure } from "../../doctor/diagnose.ts";
+import { isDialFailure, isFormerDialFailure } from "../../doctor/diagnose.ts";
 import { remediesFor } from "../../doctor/remedies.ts";
 import type { MembersBody } from "../../members/member.ts";
 import { VERSION } from "../../../basics/version.ts";
@@ -131,6 +131,7 @@ export class OverviewFeed {
     const isCurrent = (notice: LoggedNotice): boolean =>
       notice.code !== "EPOCH_SUPERSEDED" &&
       members?.hasEnded(notice) !== true &&
+      !facts.members.some((member) => isFormerDialFailure(notice, member)) &&
       !(isDialFailure(notice.code) && peers.some(({ id }) => id === notice.peer));
     return {
       version: VERSION,
