@@ -221,14 +221,14 @@ importers:
         specifier: 8.18.2
         version: 8.18.2
       rxdb:
-        specifier: 17.6.0
-        version: 17.6.0(@fastify/websocket@11.3.8)(@preact/signals-core@1.15.0)(react@19.3.1)(rxjs@7.8.2)(supports-color@10.2.2)(typescript@7.1.2)(vue@3.5.49(typescript@7.1.2))
+        specifier: 17.8.0
+        version: 17.8.0(@fastify/websocket@11.3.8)(@preact/signals-core@1.15.0)(react@19.3.1)(rxjs@7.8.2)(supports-color@10.2.2)(typescript@7.1.2)(vue@3.5.49(typescript@7.1.2))
       rxjs:
         specifier: 7.8.2
         version: 7.8.2
       tinybase:
         specifier: 10.0.1
-        version: 10.0.1(@automerge/automerge-repo@2.5.6(supports-color@10.2.2))(pg@8.23.1)(react-dom@19.3.1(react@19.3.1))(react@19.3.1)(svelte@5.66.0)(valibot@1.6.0(typescript@7.1.2))(ws@8.23.4)(yjs@13.6.33)(zod@4.7.4)
+        version: 10.0.1(@automerge/automerge-repo@2.5.6(supports-color@10.2.2))(pg@8.23.1)(react-dom@19.3.1(react@19.3.1))(react@19.3.1)(svelte@5.67.0)(valibot@1.6.0(typescript@7.1.2))(ws@8.23.4)(yjs@13.6.33)(zod@4.7.4)
       valibot:
         specifier: 1.6.0
         version: 1.6.0(typescript@7.1.2)
@@ -761,8 +761,8 @@ importers:
         specifier: 1.4.2
         version: 1.4.2
       svelte:
-        specifier: 5.66.0
-        version: 5.66.0
+        specifier: 5.67.0
+        version: 5.67.0
       vite:
         specifier: 8.4.6
         version: 8.4.6(@types/node@26.6.13)(yaml@2.9.1)
@@ -894,8 +894,8 @@ packages:
     resolution: {integrity: sha512-Nq8OhGWiZIZGV6hLHoyAKLLcJihP/xFeBMGJoUrxTX2psI8dCifzLhZISFb+VWS3wFMRDmCGw5R+dOySCqPLhw==}
     engines: {node: '>=6.9.0'}
 
-  '@babel/runtime@8.0.5':
-    resolution: {integrity: sha512-7NK+Lz3spQ52XsUGTxIEVU4jYN2/dIaX8sTxRFAUtYmttYZnVh3aehiihv+/Gb7+duMNHl2OrFcBQRyOHScxpg==}
+  '@babel/runtime@8.1.8':
+    resolution: {integrity: sha512-Ic76uDp4SBqEaSlti7RZxkC7ncrBzYlSVU3ZuSvvDqk2VKMjYBvFPuAYVLC8gXcky9Y4EBK6bLye4chPwLIyWQ==}
 
   '@babel/types@7.29.22':
     resolution: {integrity: sha512-o5UJI+p9938huOU+n+a9VNW/+7aWS9z29ioT2fq2FljVC9PurhXoQWfwAcs25PmygjFqXgqfhUOoNM+CKY/vNA==}
@@ -2332,9 +2332,6 @@ packages:
   '@types/use-sync-external-store@0.0.6':
     resolution: {integrity: sha512-zFDAD+tlpf2r4asuHEj0XH6pY6i0g5NeAHPn+15wk3BV6JA69eERFXC1gyGThDkVa1zCyKr5jox1+2LbV/AMLg==}
 
-  '@types/ws@8.18.1':
-    resolution: {integrity: sha512-ThVF6DCVhA8kUGy+aazFQ4kXQ7E1Ty7A3ypFOe0IcJV8O/M511G99AW24irKrW56Wt44yG9+ij8FaqoBGkuBXg==}
-
   '@types/ws@8.18.2':
     resolution: {integrity: sha512-67MQl+fpWKVTT1NYdnmo3U4sc/xPo/zQBncVnI74qmQa0z/b+1g6iYqNmGCPbxO+zz2aklb08a0oHfegiVd0/w==}
 
@@ -2611,8 +2608,8 @@ packages:
   base64-js@1.5.1:
     resolution: {integrity: sha512-AKpaYlHn8t4SVbOHCy+b5+KKgvR4vrsD8vbvrbiQJps7fKDTkjkDry6ji0rUJjC0kzbNePLwzxq8iypo41qeWA==}
 
-  binary-decision-diagram@4.0.0:
-    resolution: {integrity: sha512-998vErYPiNUmR9SCdmU1dDxplW8FOAsVlbyUpdrUMr0R9Rt04HaL+iLo3asunuy9NHKWJfPkSY1QYcozkwi24w==}
+  binary-decision-diagram@6.0.1:
+    resolution: {integrity: sha512-5GJuGrCGyrDLAXhOH6Iw8dE4xo92dpT/972wVz4qkegUD4gN/fm3XwhSDZwMXyUCjovq4sKmgBlh4Z4gFwlu+w==}
     engines: {node: '>=16'}
 
   bintrees@1.0.2:
@@ -2805,9 +2802,20 @@ packages:
   estree-walker@3.0.3:
     resolution: {integrity: sha512-7RUKfXgSMMkzt6ZuXmqapOurLGPPfgj6l9uRZ7lRGolvk0y2yocc35LdcxKC5PQZdn2DMqioAQ2NoWcrTKmm6g==}
 
-  event-reduce-js@6.0.0:
-    resolution: {integrity: sha512-nxdoa8CeIzXDlS7CBum9wde2UgW6wMLO5V4WYYkRpFV0OAY0EK2YOyjbF8NF9ECffy58R3L8fHN7ccDmaBDT4g==}
+  event-reduce-js@8.0.0:
+    resolution: {integrity: sha512-rsoEJTbdPBeG1QorRSVrEhjK7qU1lfAz5e6ctnmss58K1axv8S80rM8oOvxJKS2dnjNSwLNIVRyjGlj7KtrEKQ==}
     engines: {node: '>=16'}
+    peerDependencies:
+      async-test-util: 2.5.0
+      deep-equal: 2.2.3
+      mingo: 7.2.7
+    peerDependenciesMeta:
+      async-test-util:
+        optional: true
+      deep-equal:
+        optional: true
+      mingo:
+        optional: true
 
   event-target-shim@5.0.1:
     resolution: {integrity: sha512-i/2XbnSz/uxRCU6+NdVJgKWDTM427+MqYbkQzD321DuCQJUqOuJKIA0IM2+W2xtYHdKOmZ4dR6fExsd4SXL+WQ==}
@@ -2922,8 +2930,8 @@ packages:
     resolution: {integrity: sha512-DfXN8DfhJ7NH3Oe7cFmu3NCu1wKbkReJ8TorzSAFbSKrlNaQSKfIzqYqVY8zlbs2NLBbWpRiU52GX2PbaBVNkg==}
     hasBin: true
 
-  graphql-ws@6.3.0:
-    resolution: {integrity: sha512-qBAXPtFjWHF3QypDyNcBp8Rycd+rmofxUSJsu3bGI9QMMq7pImKBSLSg9hZ2ojIMbJ54T/LPjKBIeOUoJbNBnQ==}
+  graphql-ws@6.5.0:
+    resolution: {integrity: sha512-VfRzD/1Nq2cw36V/N/ZTDh8htDCiz68fNTqCCEFeC98yox2BoCUePL4LjtXHSh/MwHeKyg9enm5N7V4zfZ4FQg==}
     engines: {node: '>=20'}
     peerDependencies:
       '@fastify/websocket': ^10 || ^11
@@ -2938,9 +2946,9 @@ packages:
       ws:
         optional: true
 
-  graphql@17.0.2:
-    resolution: {integrity: sha512-FRWbddMxfkjiB7z+aQDWIR+E34xo9I8c9mtK2RPv8PmMzKRvrdsreHL/Ui/TmwHJfhHChEtsFPyMHKI+xuarQQ==}
-    engines: {node: ^22.0.0 || ^24.0.0 || ^25.0.0 || >=26.0.0}
+  graphql@17.1.0:
+    resolution: {integrity: sha512-JKCOa7rSQNrket/JFhuua86hljUO+IIpyUHfKxlKD6FEfbrLX8jc1FDrA0KPKI+s8OspBCF/5npYccAICHXPpQ==}
+    engines: {node: ^22.0.0 || ^24.0.0 || >=26.0.0}
 
   hashlru@2.3.0:
     resolution: {integrity: sha512-0cMsjjIC8I+D3M44pOQdsy0OHXGLVz6Z0beRuufhKa0KfaD2wGwAev6jILzXsd3/vpnNQJmWyZtIILqM1N+n5A==}
@@ -3063,8 +3071,8 @@ packages:
   jose@6.3.3:
     resolution: {integrity: sha512-3GWciw8gSYkmgVWxdWqUyc3nZsQhP/bAKN3SvX0o3mqfLzJMtzPocrgilCqnRN+fAcOfWVo+nQNZ6UcOGoZTKQ==}
 
-  js-base64@3.9.4:
-    resolution: {integrity: sha512-PtOMXpEGuP0RRiRXsjzHzl44dMHxSu2CPvAhinupR1tBa88me+1DPqsobl7eupn5UukjLkln1ZnAOAOXOrYG0Q==}
+  js-base64@3.9.9:
+    resolution: {integrity: sha512-1kGGpOEYWVc1wsdmKxvIzfIjJYnA3guGURNove/82PeP2MqjPWEwH1xvfGNBlfXQnKZZ+BeHqr2zBxG3+omDGw==}
 
   json-schema-ref-resolver@3.0.1:
     resolution: {integrity: sha512-w+HwgljXpVwZ3IidoUR1qPZxSOQ+NRQWuVe6a5pe8XbHsNZE4UAwVPUvzZagn7yBKbJtt6UJnRFYbNTRPZI45Q==}
@@ -3076,8 +3084,8 @@ packages:
     resolution: {integrity: sha512-p/nXbhSEcu3pZRdkW1OfJhpsVtW1gd4Wa1fnQc9YLiTfAjn0312eMKimbdIQzuZl9aa9xUGaRlP9T/CJE/ditQ==}
     engines: {node: '>=0.10.0'}
 
-  jsonschema-key-compression@1.7.0:
-    resolution: {integrity: sha512-l3RxhqT+IIp7He/BQ6Ao9PvK2rOa0sJse1ZoaJIKpiY1RC9Sy4GRhweDtxRGnQe8kuPOedTIE5Dq36fSYCFwnA==}
+  jsonschema-key-compression@2.1.0:
+    resolution: {integrity: sha512-Rhv8TkW10xLqWKQ8ZgFxy78jHN43T7EkJpIlpVR98TUV/1RimFAApvEt1AqCWi3edwEZq0RKyMpvAhDHNn4G+w==}
 
   jszip@3.10.2:
     resolution: {integrity: sha512-3l+rb15IOWtUhU0H5MFqES/T6Kh7abYwjosBey/vD6hDt8zoEffkSC5Ws5SGtgVw3gBx2NEbhTeSW1+kWkpyTQ==}
@@ -3247,8 +3255,8 @@ packages:
     resolution: {integrity: sha512-eefp6IduNPT6fVdwPp+1NgD0PML1NU5P6j1Mj5nz1nidX8/sWY7119WL8vTAHgqfsY74TzW0w1XPgdYEKkGZ5A==}
     engines: {node: '>=10'}
 
-  mingo@7.2.4:
-    resolution: {integrity: sha512-KrxHKzMMguL+G1lBC6YbU5UTXdw2viwVHNTPzNYVfEQfSAoetC3M1a7rlveOksn/96oNy+QwBlIXvx/q6rWyxQ==}
+  mingo@7.2.7:
+    resolution: {integrity: sha512-4IRY2mkJlAv/RmnLrXJyP01T6JW9tmD8NmOC7ANgTUW6B1AU8enDySHWREdMvY2yBv0xuQ1hzA1d4fEHYgDoXw==}
 
   minimatch@9.0.9:
     resolution: {integrity: sha512-OBwBN9AL4dqmETlpS2zasx+vTeWclWzkblfZk7KTA5j3jeOONz/tRCnZomUyvNg83wL5Zv9Ss6HMJXAgL8R2Yg==}
@@ -3328,16 +3336,16 @@ packages:
     resolution: {integrity: sha512-LA4ZjwlnUblHVgq0oBF3Jl/6h/Nvs5fzBLwdEF4nuxnFdsfajde4WfxtJr3CaiH+F6ewcIB/q4jQ4UzPyid+CQ==}
     hasBin: true
 
-  nostr-tools@2.25.2:
-    resolution: {integrity: sha512-7JAx+brEPmqGz1yzaK9MOxvis/Nl1B38j9hVsBSRDMRmxk5XSc0+5LlPEYbzeiUyk41RURBDcfuMzmaT754HAg==}
+  nostr-tools@2.26.1:
+    resolution: {integrity: sha512-PMsQ80lMeLhb9t6GiCWG0YkwaOy0GiLZI7Ag1BalG0SqU9g/sqxwvBrnZZpnCEVK7WDcc6rVYV5GmPDeg+g8yA==}
     peerDependencies:
+      nostr-wasm: 0.1.0
       typescript: '>=5.0.0'
     peerDependenciesMeta:
+      nostr-wasm:
+        optional: true
       typescript:
         optional: true
-
-  nostr-wasm@0.1.0:
-    resolution: {integrity: sha512-78BTryCLcLYv96ONU8Ws3Q1JzjlAt+43pWQhIl86xZmWeegYCNLPml7yQ+gG3vR6V5h4XGj+TxO+SS5dsThQIA==}
 
   oblivious-set@2.0.0:
     resolution: {integrity: sha512-QOUH5Xrsced9fKXaQTjWoDGKeS/Or7E2jB0FN63N4mkAO4qJdB7WR7e6qWAOHM5nk25FJ8TGjhP7DH4l6vFVLg==}
@@ -3750,13 +3758,13 @@ packages:
   run-parallel-limit@1.1.0:
     resolution: {integrity: sha512-jJA7irRNM91jaKc3Hcl1npHsFLOXOoTkPCUL1JEa1R82O2miplXXRaGdjW/KM/98YQWDhJLiSs793CnXfblJUw==}
 
-  rxdb@17.6.0:
-    resolution: {integrity: sha512-VmnCk/IXQ5KoUXw1ZsnsFt/DJI6DCCepE7SkHk44kybyMXczBawPuEAaShLtVQj+xrc9hVEyHOxzgPgIrnjgqQ==}
+  rxdb@17.8.0:
+    resolution: {integrity: sha512-E3NBXlp+HVhd1YkW+lwWPZ1aihkSB76LjQCLdLzC+5zDBxIy9aGXueWmu04vQaffWq7Y/+VspgKv8wNF97eLxg==}
     engines: {node: '>=20'}
     peerDependencies:
       '@angular/core': '*'
       '@preact/signals-core': '*'
-      firebase: ^12.10.0
+      firebase: ^12.10.0 || ^13.0.0
       mongodb: ^6.21.0 || ^7.0.0
       nats: ^2.29.3
       react: '*'
@@ -3892,8 +3900,8 @@ packages:
     resolution: {integrity: sha512-SS+jx45GF1QjgEXQx4NJZV9ImqmO2NPz5FNsIHrsDjh2YsHnawpan7SNQ1o8NuhrbHZy9AZhIoCUiCeaW/C80g==}
     engines: {node: '>=18'}
 
-  svelte@5.66.0:
-    resolution: {integrity: sha512-Siawy18GO0x78KVUh8N/BLzMqYIt/15ZWt9WIBlebgQchttavjNUOinm0b+LXK8hrvEnuXVKfgEl309PhYORQQ==}
+  svelte@5.67.0:
+    resolution: {integrity: sha512-C9DOi49uQAuNjWFspSgZ5ulpObNsltqxqOhvoz5lF+0wnvM0QZsf2i//HdJDo3aRrFy0e5a4uJ3vOm5TDNF/OQ==}
     engines: {node: '>=18'}
 
   tabbable@6.5.3:
@@ -4231,8 +4239,8 @@ packages:
   wrappy@1.0.2:
     resolution: {integrity: sha512-l4Sp/DRseor9wL6EvV2+TuQn63dMkPjZ/sp9XkghTEbV9KlPS1xUsZ3u7/IQO4wxtcFB4bgpQPRcR3QCvezPcQ==}
 
-  ws@8.22.0:
-    resolution: {integrity: sha512-Ydggc987+RO0AnWtZ/7Wq9FtNvcrL1b/RO0ud9mWjUPgDrsAAwQSF51sm2hm1XofbU/4jkpGEsLFsZZxU+1DOg==}
+  ws@8.23.2:
+    resolution: {integrity: sha512-k8Zc7HsqpROHbKpQHKLrwhmxCjtQjinQaM0+9KTmMvwl+kKvLKS3DZWvJYcBVcc1bRX0lo9T0zgVwmmclQ9V7g==}
     engines: {node: '>=10.0.0'}
     peerDependencies:
       bufferutil: ^4.0.1
@@ -4327,8 +4335,8 @@ packages:
     resolution: {integrity: sha512-q/UYvr1gOk4XII+Cu1CW2dINjYqJJFifTzogEaIARznrvX7uOlHsdTEXcnOBMuIsrCGEEKdNxi74kyMLZlKVfw==}
     engines: {node: '>=16.0.0', npm: '>=8.0.0'}
 
-  z-schema@12.4.6:
-    resolution: {integrity: sha512-jFh7aWwpGeyBAHFcwVPQ1GtS4d1AwhnTmSBtc/m/WtlA5XqCLlzAXu7rIZhKFXQ/iDfg8vEDQxmfWPh0OEJLAw==}
+  z-schema@12.9.0:
+    resolution: {integrity: sha512-bdV9kbshhosv+7l+HpLGjaPWkXC49r0Ea7Y+d21MZMcbnjK2oWxMl6qpDFdQN4tTWskA4K61ase3htKVqwnXDw==}
     engines: {node: '>=22.0.0'}
     hasBin: true
 
@@ -4534,7 +4542,7 @@ snapshots:
 
   '@babel/runtime@7.29.7': {}
 
-  '@babel/runtime@8.0.5': {}
+  '@babel/runtime@8.1.8': {}
 
   '@babel/types@7.29.22':
     dependencies:
@@ -6004,10 +6012,6 @@ snapshots:
 
   '@types/use-sync-external-store@0.0.6': {}
 
-  '@types/ws@8.18.1':
-    dependencies:
-      '@types/node': 26.6.13
-
   '@types/ws@8.18.2':
     dependencies:
       '@types/node': 26.6.13
@@ -6231,7 +6235,7 @@ snapshots:
 
   base64-js@1.5.1: {}
 
-  binary-decision-diagram@4.0.0: {}
+  binary-decision-diagram@6.0.1: {}
 
   bintrees@1.0.2: {}
 
@@ -6426,10 +6430,12 @@ snapshots:
     dependencies:
       '@types/estree': 1.0.11
 
-  event-reduce-js@6.0.0:
+  event-reduce-js@8.0.0(mingo@7.2.7):
     dependencies:
       array-push-at-sort-position: 5.0.0
-      binary-decision-diagram: 4.0.0
+      binary-decision-diagram: 6.0.1
+    optionalDependencies:
+      mingo: 7.2.7
 
   event-target-shim@5.0.1: {}
 
@@ -6548,14 +6554,14 @@ snapshots:
       package-json-from-dist: 1.0.1
       path-scurry: 1.11.1
 
-  graphql-ws@6.3.0(@fastify/websocket@11.3.8)(graphql@17.0.2)(ws@8.22.0):
+  graphql-ws@6.5.0(@fastify/websocket@11.3.8)(graphql@17.1.0)(ws@8.23.2):
     dependencies:
-      graphql: 17.0.2
+      graphql: 17.1.0
     optionalDependencies:
       '@fastify/websocket': 11.3.8
-      ws: 8.22.0
+      ws: 8.23.2
 
-  graphql@17.0.2: {}
+  graphql@17.1.0: {}
 
   hashlru@2.3.0: {}
 
@@ -6688,7 +6694,7 @@ snapshots:
 
   jose@6.3.3: {}
 
-  js-base64@3.9.4: {}
+  js-base64@3.9.9: {}
 
   json-schema-ref-resolver@3.0.1:
     dependencies:
@@ -6698,7 +6704,7 @@ snapshots:
 
   jsonpointer@5.0.1: {}
 
-  jsonschema-key-compression@1.7.0: {}
+  jsonschema-key-compression@2.1.0: {}
 
   jszip@3.10.2:
     dependencies:
@@ -6877,7 +6883,7 @@ snapshots:
 
   maybe-combine-errors@1.0.0: {}
 
-  mingo@7.2.4: {}
+  mingo@7.2.7: {}
 
   minimatch@9.0.9:
     dependencies:
@@ -6946,7 +6952,7 @@ snapshots:
 
   node-gyp-build@4.8.4: {}
 
-  nostr-tools@2.25.2(typescript@7.1.2):
+  nostr-tools@2.26.1(typescript@7.1.2):
     dependencies:
       '@noble/ciphers': 2.1.1
       '@noble/curves': 2.0.1
@@ -6954,11 +6960,8 @@ snapshots:
       '@scure/base': 2.0.0
       '@scure/bip32': 2.0.1
       '@scure/bip39': 2.0.1
-      nostr-wasm: 0.1.0
     optionalDependencies:
       typescript: 7.1.2
-
-  nostr-wasm@0.1.0: {}
 
   oblivious-set@2.0.0: {}
 
@@ -7428,11 +7431,11 @@ snapshots:
     dependencies:
       queue-microtask: 1.2.3
 
-  rxdb@17.6.0(@fastify/websocket@11.3.8)(@preact/signals-core@1.15.0)(react@19.3.1)(rxjs@7.8.2)(supports-color@10.2.2)(typescript@7.1.2)(vue@3.5.49(typescript@7.1.2)):
+  rxdb@17.8.0(@fastify/websocket@11.3.8)(@preact/signals-core@1.15.0)(react@19.3.1)(rxjs@7.8.2)(supports-color@10.2.2)(typescript@7.1.2)(vue@3.5.49(typescript@7.1.2)):
     dependencies:
-      '@babel/runtime': 8.0.5
+      '@babel/runtime': 8.1.8
       '@types/simple-peer': 9.11.9
-      '@types/ws': 8.18.1
+      '@types/ws': 8.18.2
       ajv: 8.20.0
       ajv-formats: 3.0.1
       array-push-at-sort-position: 5.0.0
@@ -7441,28 +7444,31 @@ snapshots:
       crypto-js: 4.2.0
       custom-idle-queue: 5.0.2
       dexie: 4.4.2
-      event-reduce-js: 6.0.0
+      event-reduce-js: 8.0.0(mingo@7.2.7)
       get-graphql-from-jsonschema: 8.1.0
-      graphql: 17.0.2
-      graphql-ws: 6.3.0(@fastify/websocket@11.3.8)(graphql@17.0.2)(ws@8.22.0)
+      graphql: 17.1.0
+      graphql-ws: 6.5.0(@fastify/websocket@11.3.8)(graphql@17.1.0)(ws@8.23.2)
       is-my-json-valid: 2.20.6
-      js-base64: 3.9.4
-      jsonschema-key-compression: 1.7.0
-      mingo: 7.2.4
-      nostr-tools: 2.25.2(typescript@7.1.2)
+      js-base64: 3.9.9
+      jsonschema-key-compression: 2.1.0
+      mingo: 7.2.7
+      nostr-tools: 2.26.1(typescript@7.1.2)
       oblivious-set: 2.0.0
       rxjs: 7.8.2
       simple-peer: 9.11.1(supports-color@10.2.2)
-      ws: 8.22.0
-      z-schema: 12.4.6
+      ws: 8.23.2
+      z-schema: 12.9.0
     optionalDependencies:
       '@preact/signals-core': 1.15.0
       react: 19.3.1
       vue: 3.5.49(typescript@7.1.2)
     transitivePeerDependencies:
       - '@fastify/websocket'
+      - async-test-util
       - bufferutil
       - crossws
+      - deep-equal
+      - nostr-wasm
       - supports-color
       - typescript
       - utf-8-validate
@@ -7582,7 +7588,7 @@ snapshots:
 
   supports-color@10.2.2: {}
 
-  svelte@5.66.0:
+  svelte@5.67.0:
     dependencies:
       '@jridgewell/remapping': 2.3.5
       '@jridgewell/sourcemap-codec': 1.6.0
@@ -7611,13 +7617,13 @@ snapshots:
 
   thunky@1.1.0: {}
 
-  tinybase@10.0.1(@automerge/automerge-repo@2.5.6(supports-color@10.2.2))(pg@8.23.1)(react-dom@19.3.1(react@19.3.1))(react@19.3.1)(svelte@5.66.0)(valibot@1.6.0(typescript@7.1.2))(ws@8.23.4)(yjs@13.6.33)(zod@4.7.4):
+  tinybase@10.0.1(@automerge/automerge-repo@2.5.6(supports-color@10.2.2))(pg@8.23.1)(react-dom@19.3.1(react@19.3.1))(react@19.3.1)(svelte@5.67.0)(valibot@1.6.0(typescript@7.1.2))(ws@8.23.4)(yjs@13.6.33)(zod@4.7.4):
     optionalDependencies:
       '@automerge/automerge-repo': 2.5.6(supports-color@10.2.2)
       pg: 8.23.1
       react: 19.3.1
       react-dom: 19.3.1(react@19.3.1)
-      svelte: 5.66.0
+      svelte: 5.67.0
       valibot: 1.6.0(typescript@7.1.2)
       ws: 8.23.4
       yjs: 13.6.33
@@ -7801,7 +7807,7 @@ snapshots:
 
   wrappy@1.0.2: {}
 
-  ws@8.22.0: {}
+  ws@8.23.2: {}
 
   ws@8.23.4: {}
 
@@ -7874,7 +7880,7 @@ snapshots:
     dependencies:
       lib0: 0.2.121
 
-  z-schema@12.4.6:
+  z-schema@12.9.0:
     dependencies:
       punycode: 2.3.1
       safe-regex2: 5.1.2
