@@ -170,8 +170,8 @@ export interface NodeOptions<Word extends string = never> {
    */
   readonly peerExchange?: boolean;
   /**
-   * For each domain, the ids of all nodes that write in it, including this one. `majority`, `all` and `collect` require
-   * a roster, and it must be the same on every node. Default: none.
+   * For each domain, the ids of all nodes that write in it, including this one. A roster must be the same on every node.
+   * `collect` requires one. In a domain without one, `majority` and `all` count the cluster's voters. Default: none.
    */
   readonly rosters?: Readonly<Record<string, readonly PeerId[]>>;
   /**

@@ -42,7 +42,7 @@ export interface ExportOptions {
   readonly id?: GroupId;
   /** Continues an interrupted export that had the same other options. */
   readonly resume?: ExportResume;
-  /** Whether to include the older snapshots and journals, for a point-in-time restore. Default false. */
+  /** Whether to include each group's recent history, for a point-in-time restore. Default false. */
   readonly history?: boolean;
   /** @internal See `MomentOptions`. It has no effect with `id`. */
   readonly withoutChapters?: boolean;

@@ -13,7 +13,7 @@ import { DeclaredTypes } from "../http/groups/declared-types.ts";
 import { placeRestored } from "../migration/place-restored.ts";
 import { daemonOptions } from "./daemon-options.ts";
 
-/** The settings of the configuration file in `docs/reference/configuration.md`, except those of a fleet, and the following. */
+/** The settings of `coppice start` except those of a fleet, named as in its configuration file, and the following. */
 export type DaemonSettings = {
   readonly [Name in Exclude<keyof Settings, "domains" | "fleet" | "fleetWait">]?: Settings[Name] | undefined;
 } & {
