@@ -1,7 +1,8 @@
+import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { NodeInternals } from "@coppice/replication/internal";
 import { memoryFleet } from "@coppice/storage/fleet";
-import { type NodeOptions, createMemoryNetwork, createNode, gCounter, lwwMap } from "coppice";
+import { type NodeOptions, StorageError, createMemoryNetwork, createNode, gCounter, lwwMap } from "coppice";
 import { defineTable, keyOfText, openTable, transact } from "coppice/collections";
 import { type FeedChange, changeFeed, feedStatus, removeFeed } from "coppice/feeds";
 import { levelStorage } from "coppice/level";
@@ -242,6 +243,27 @@ test("a member with a failing storage relays, but holds back its user's write", 
   disk.isFull = false;
   await expect.poll(() => table.get(["a", 2]), WAIT).toBeDefined();
   await sink.expectRows(card("a", 1), card("a", 2), card("a", 3));
+  await expect.poll(() => sink.trail(), WAIT).toContain("ann a2");
+});
+
+test("a write that passes a larger one on a full disk reaches the feed with its user", DEEP, async () => {
+  const [sink, backend] = [new Sink(), new SimulatedDisk().backend()];
+  let isFull = false;
+  const write = backend.write.bind(backend);
+  backend.write = (ops, ...rest) =>
+    isFull && ops.some((op) => "value" in op && op.value.length > 50_000)
+      ? Promise.reject(new StorageError("FULL", "the disk is full"))
+      : write(ops, ...rest);
+  const [member, connect] = await serve({ storage: backend, feeds: [sink.feed()] });
+  const own = await openTable(await connect("ann"), cards);
+  await transact(() => own.put(card("a", 1)), ACK);
+  await sink.expectRows(card("a", 1));
+  const large = await member.open("large", lwwMap());
+  isFull = true;
+  await expect(large.mutate((map) => map.set("k", randomBytes(200_000)))).rejects.toThrow("disk is full");
+  await transact(() => own.put(card("a", 2)), ACK);
+  isFull = false;
+  await sink.expectRows(card("a", 1), card("a", 2));
   await expect.poll(() => sink.trail(), WAIT).toContain("ann a2");
 });
 
