@@ -247,24 +247,23 @@ test("a member with a failing storage relays, but holds back its user's write", 
 });
 
 test("a write that passes a larger one on a full disk reaches the feed with its user", DEEP, async () => {
-  const [sink, backend] = [new Sink(), new SimulatedDisk().backend()];
+  const [changes, backend] = [[] as FeedChange[], new SimulatedDisk().backend()];
   let isFull = false;
   const write = backend.write.bind(backend);
   backend.write = (ops, ...rest) =>
     isFull && ops.some((op) => "value" in op && op.value.length > 50_000)
       ? Promise.reject(new StorageError("FULL", "the disk is full"))
       : write(ops, ...rest);
-  const [member, connect] = await serve({ storage: backend, feeds: [sink.feed()] });
-  const own = await openTable(await connect("ann"), cards);
-  await transact(() => own.put(card("a", 1)), ACK);
-  await sink.expectRows(card("a", 1));
-  const large = await member.open("large", lwwMap());
+  const handle = (batch: readonly FeedChange[]): void => void changes.push(...batch);
+  const feed = changeFeed({ name: "likes", prefix: ["likes"], allowStale: true, handle });
+  const [member] = await serve({ storage: backend, feeds: [feed] });
+  const [large, counter] = await Promise.all([member.open("large", lwwMap()), member.open(["likes", "a"], gCounter)]);
   isFull = true;
   await expect(large.mutate((map) => map.set("k", randomBytes(200_000)))).rejects.toThrow("disk is full");
-  await transact(() => own.put(card("a", 2)), ACK);
+  const increment = (): unknown => counter.mutate((value) => value.increment(1));
+  await new NodeInternals(member).userWrites.edit({ id: "ann", rules: {} }, counter, 0, increment);
   isFull = false;
-  await sink.expectRows(card("a", 1), card("a", 2));
-  await expect.poll(() => sink.trail(), WAIT).toContain("ann a2");
+  await expect.poll(() => changes.flatMap(({ users }) => users.map(({ id }) => id)), WAIT).toContain("ann");
 });
 
 test("a feed shows its backlog and delivers nothing until the sink has stored its reservation", DEEP, async () => {
