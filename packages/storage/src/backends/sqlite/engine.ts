@@ -82,9 +82,10 @@ export class SqliteEngine {
     this.#database.emptyLog();
   }
 
-  /** A step of `Rewriter`. */
+  /** A step of `Rewriter`. A checkpoint gets the room first, because it frees space at once. */
   rewrite(at: number): boolean {
     const database = this.#database;
+    database.emptyLog();
     if (!rewrite(database.descriptor, at, database.pragma("page_count") * database.pageBytes)) return false;
     fdatasyncSync(database.descriptor);
     return true;

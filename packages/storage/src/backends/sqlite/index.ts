@@ -27,6 +27,12 @@ import { type SqliteConnection, connect } from "./connection.ts";
 import { syncedFileOf } from "./synced-commits.ts";
 
 /**
+ * On a copy-on-write file system, a checkpoint of about 5 MB needs that much new space, and becomes one extent. Rewriting an extent
+ * needs its size again, and frees nothing before its end. A smaller reserve could be used up in the middle of one.
+ */
+const RESERVE_BYTES_MIN = 12 << 20;
+
+/**
  * Returns a SQLite backend in the directory `location`. It uses `node:sqlite`, and runs on a
  * worker thread. If that crashes, operations in flight fail with `IO`, and the next one restarts it. In a bundled
  * program, it runs on the calling thread.
@@ -104,7 +110,8 @@ class SqliteBackend extends StorageBackend {
     const space: DiskSpace = new DiskSpace({
       name: this.name,
       location: this.#location,
-      measure: async () => usageInPlace(...(await (await this.#live()).call("usedAndSpareBytes"))),
+      measure: async () =>
+        usageInPlace(...(await (await this.#live()).call("usedAndSpareBytes")), this.#rewriter && RESERVE_BYTES_MIN),
       reclaimed: async () => await this.#tidying,
       settle: () => this.#settle(),
     });
