@@ -1,10 +1,11 @@
 // Random writes, transactions and deletions on a storage with a quota. Whatever was acknowledged must survive a crash.
 import { randomBytes } from "node:crypto";
+import { setImmediate } from "node:timers/promises";
 import { gCounter, lwwMap } from "@coppice/crdt";
-import { createGroupStore, memoryStorage } from "@coppice/storage";
+import { StorageError, createGroupStore, memoryStorage } from "@coppice/storage";
 import { SimulatedDisk } from "@coppice/storage/testing";
 import * as fc from "fast-check";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { readOutbox } from "../roles/client/stored-outbox.ts";
 import { type BaseNode, type ReplicaOf, createClient, createMemoryNetwork, createNode, saveState } from "../index.ts";
 
@@ -246,4 +247,22 @@ test("a node closes although the snapshots of several commits do not fit", async
   disk.faults.bytesMax = 200 * 21_000;
   await node.close();
   expect([...(await keysAfterCrash(disk, names)).values()]).toEqual(names.map(() => ["key"]));
+});
+
+test("a repeated deletion is tried without the node's clock, which keeps no process alive", async () => {
+  vi.useFakeTimers({ toFake: ["setInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const disk = new SimulatedDisk();
+  await using node = await createNode({ ...options, storage: disk.backend() });
+  await (await node.open("old", map)).mutate((it) => it.set("a", noise(10)));
+  disk.faults.fail = (operation) => (operation === "write" ? new StorageError("FULL", "no space") : undefined);
+  const photo = await node.open("photo", map);
+  expect(await codeOf(() => photo.mutate((it) => it.set("a", noise(200_000))))).toBe("APPLIED_NOT_DURABLE");
+  for (let attempt = 0; attempt < 3; attempt++) {
+    // Otherwise the end of the former call's tick would start the commit.
+    await setImmediate();
+    expect(await codeOf(() => node.delete("old"))).toBe("STORAGE_FAILED");
+  }
+  delete disk.faults.fail;
+  expect(await codeOf(() => node.delete("old"))).toBe("done");
 });
