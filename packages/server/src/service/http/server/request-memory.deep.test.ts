@@ -14,8 +14,9 @@ const set = (key: string, value: unknown) => ({ type: "lwwmap", operations: [{ o
 
 async function start(options: Partial<GatewayOptions> = {}) {
   const served = await serve(options);
-  const { room } = new NodeInternals(served.node).userWrites;
-  const share = vi.spyOn(room as NonNullable<typeof room>, "shareBytes", "get").mockReturnValue(32 << 20);
+  const { userWrites } = new NodeInternals(served.node);
+  const room = userWrites.room as NonNullable<typeof userWrites.room>;
+  const share = vi.spyOn(room, "shareBytes", "get").mockReturnValue(32 << 20);
   onTestFinished(() => share.mockRestore());
   const begin = (path: string, headers: object = {}, method = "GET") => {
     const all = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json", ...headers };
@@ -34,7 +35,7 @@ async function start(options: Partial<GatewayOptions> = {}) {
     sent.end();
     return head;
   };
-  return { ...served, begin, write, fill, unread };
+  return { ...served, heap: room.heap, begin, write, fill, unread };
 }
 
 test("unread responses to tokens keep out large reads, and no small read or write", async () => {
@@ -108,8 +109,7 @@ test.for([
   ["a batch", "batch", { requests: [{ group: "m", write: { ...set("k", PAGE), value: true } }] }, 200],
   ["a read", "groups/m/value", undefined, 200],
 ] as const)("an idle connection keeps nothing of %s", async ([, path, body, status]) => {
-  const { node, gateway, write } = await start();
-  const { heap } = new NodeInternals(node).userWrites.room!;
+  const { gateway, heap, write } = await start();
   const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
   const leaveIdle = async (connections: number) => {
     for (let index = 0; index < connections; index++) {
