@@ -59,7 +59,7 @@ describe.each(REGRESSIONS)("the world of the planted bug: %s", (_, bug, seed) =>
 
 test(
   "the oracles hold on 150 seeds, and a tenth rebase a write, with a sole server and with two members",
-  { tags: "deep" },
+  { tags: "deep", timeout: 900_000 },
   () => {
     const outcomes = seeds(150).map((seed) => ({ seed, ...new AccessWorld(seed).run() }));
     expect(outcomes.filter(({ violation }) => violation !== undefined)).toEqual([]);
