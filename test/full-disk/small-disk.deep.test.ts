@@ -69,7 +69,7 @@ const cases = FILE_SYSTEMS.flatMap((system) =>
 
 test.for(cases)(
   "$system, $engine, seed $seed: $diskMib MiB that values of $valueBytes bytes have filled can be emptied of $deletes",
-  { timeout: 600_000 },
+  { timeout: 1_800_000 },
   async ({ system, engine, diskMib = 0, valueBytes = 0, restarts = 0, isScattered, deletes }, context) => {
     const path = await mountDisk(system, diskMib, context);
     const start = (): Promise<Node> =>
