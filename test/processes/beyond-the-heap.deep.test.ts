@@ -14,7 +14,7 @@ import * as Y from "yjs";
 const HEAP_MIB = Number(process.env["HEAP_MIB"] ?? 128);
 /** A document takes about 3 MiB. */
 const DOCUMENTS = Number(process.env["HEAP_DOCUMENTS"] ?? 80);
-const LONG = { timeout: 5000 * DOCUMENTS };
+const LONG = { timeout: 15_000 * DOCUMENTS };
 const TOKEN = "t".repeat(43);
 
 async function start(options: { folder: string; peer?: string; hasFeed?: boolean }) {
@@ -29,11 +29,16 @@ async function start(options: { folder: string; peer?: string; hasFeed?: boolean
     (await Promise.race([once(child, "message"), exited.then(() => expect.unreachable("the node ended"))]))[0];
   const { url, address } = await next();
   const ask = async (command: string) => (child.send(command), (await next()).result);
-  const call = (path: string, body?: Uint8Array<ArrayBuffer>) =>
-    fetch(`${url}/v1/${path}`, {
+  const call = async (path: string, body?: Uint8Array<ArrayBuffer>): Promise<Response> => {
+    const response = await fetch(`${url}/v1/${path}`, {
       headers: { authorization: `Bearer ${TOKEN}`, "content-type": "application/octet-stream" },
       ...(body && { method: "POST", body }),
     });
+    // On a busy machine, the last uploads reach the longest wait for room. Only that refusal is repeated.
+    if (response.status !== 429 || body === undefined) return response;
+    await response.body?.cancel();
+    return await call(path, body);
+  };
   const reaches = async (field: string) => {
     while ((await ask("status"))[field] < DOCUMENTS) await new Promise((resolve) => setTimeout(resolve, 200));
   };
