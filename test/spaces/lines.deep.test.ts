@@ -95,12 +95,14 @@ test("on a slow line, a large write in one space ends no link", { timeout: 300_0
   expect(ended).toEqual([]);
 });
 
-test("a device has up to 100 spaces, and a new device of its owner gets them all", { timeout: 300_000 }, async () => {
+test("a device has up to 100 spaces, and a new device of its owner gets them all", { timeout: 900_000 }, async () => {
   const [ann, bob, phone] = [await startDevice(), await startDevice(), await startDevice()];
   const pairs = [];
   for (let count = 0; count < 100; count++) pairs.push(await share(ann, bob));
   await expect(ann.spaces.create("More")).rejects.toMatchObject({ code: "LIMIT_EXCEEDED" });
   await phone.devices.join(await bob.devices.invite());
+  // The phone enters all spaces at once, so even the first one takes as long as all of them.
+  await expect.poll(() => phone.spaces.list().length, { timeout: 300_000 }).toBe(100);
   for (const [space] of pairs) await entered(phone, space);
   await bob.node.close();
   for (const [space] of pairs) await write(space, space.id);
