@@ -174,10 +174,14 @@ export class Requests {
     const hasArrived = vector !== undefined && group.vector.includes(vector);
     // A deferred group exceeds the peer's rate limit, and is requested again later.
     if (hasArrived || deferred.has(key) || asked.has(key) || rested.has(key)) return void offers.delete(key);
+    if (peer.requests.open < requestsMax(this.#core.peers.members.size) && !this.isExpected(key, peer))
+      this.ask(peer, group);
+  }
+
+  /** Whether content of a group may be in transit, so that a request to `peer` would bring a second copy. */
+  isExpected(key: string, peer: Peer): boolean {
     const source = this.#sources.get(key);
-    const isAsked = source !== undefined && this.#core.peers.members.get(source.id) === source;
-    if (isAsked || peer.requests.open >= requestsMax(this.#core.peers.members.size)) return;
-    if (!this.isArriving(key, peer)) this.ask(peer, group);
+    return (source !== undefined && this.#core.peers.members.get(source.id) === source) || this.isArriving(key, peer);
   }
 
   /** Whether another peer is sending a large message of a group. A second copy would often share a slow line with the first. */

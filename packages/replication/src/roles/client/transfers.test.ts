@@ -123,8 +123,7 @@ test(
     const writer = await app.start("a", [], { types, transport: slow.wrap(app.network.transport("a")) });
     const second = await app.start("b", ["a"], { ...often, transport: other.wrap(app.network.transport("b")) });
     await (await writer.open("photos", map)).mutate((it) => it.set("first", "x"));
-    // A new voter would level with each other voter at their first link, which requests all that it lacks.
-    const phone = await app.start("phone", ["a"], { ...often, ephemeral: true });
+    const phone = await app.start("phone", ["a"], often);
     await app.converged();
     // A fragment leaves for the phone every third of a second.
     app.network.setFaults({ bytesPerSecond: 100_000 }, "a", "phone");

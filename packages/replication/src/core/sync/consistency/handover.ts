@@ -28,6 +28,7 @@ interface Question {
 /**
  * The question is an ordinary request, which a peer answers with the version vector that it has committed. A peer that
  * lacks something also sees that from the question, and fetches it. Neither side loads a group that is equal.
+ * The response also brings what this node lacks. So a question waits for the end of any other request for its group.
  *
  * A commit may be only in the peer's page cache. So a peer that does not sync all its commits is then asked to sync; see `DomainSyncs`.
  */
@@ -123,7 +124,9 @@ export class Handover {
   }
 
   #ask(peer: Peer, question: Question): void {
-    question.repeatAt = undefined;
-    this.#antiEntropy.tell(peer, question.group, "ask");
+    const { requests } = this.#antiEntropy;
+    const mustWait = requests.isExpected(question.group.key, peer);
+    question.repeatAt = mustWait ? this.#core.now() : undefined;
+    if (!mustWait) requests.ask(peer, question.group);
   }
 }
