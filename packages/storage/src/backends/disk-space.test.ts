@@ -7,7 +7,7 @@ import { zstdCompressSync } from "node:zlib";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { writePrivate } from "../platform/private-file.ts";
 import { explainDiskError } from "./disk-error.ts";
-import { DiskSpace } from "./disk-space.ts";
+import { DiskSpace, type SpaceEnvironment } from "./disk-space.ts";
 
 const MIB = 2 ** 20;
 const QUOTA = Object.assign(new Error("Unknown system error -122, write"), { code: "Unknown system error -122" });
@@ -29,7 +29,8 @@ async function underQuota(quotaBytes: number) {
     rmSync(location, { recursive: true });
   });
   const measure = async ({ usedBytes } = disk) => ({ usedBytes, reserveFor: (added: number) => usedBytes + added });
-  return { disk, path, reserved, start: () => new DiskSpace({ name: "test", location, measure }) };
+  const start = (own: Partial<SpaceEnvironment> = {}) => new DiskSpace({ name: "test", location, measure, ...own });
+  return { disk, path, reserved, spy, start };
 }
 
 test("the reserve grows and shrinks with the data, and cannot be compressed", async () => {
@@ -99,6 +100,32 @@ test("a look does not take the released space from a write that is being repeate
   });
   await look;
   expect(reserved()).toBeGreaterThan(0);
+});
+
+test("a look at a tight disk takes no space from a running compaction", async () => {
+  const { reserved, start } = await underQuota(3 * MIB);
+  const [awaited, compaction] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const space = start({ compacted: () => (awaited.resolve(), compaction.promise) });
+  await expect(space.run(() => Promise.reject(QUOTA), MIB)).rejects.toBe(QUOTA);
+  const look = space.look();
+  await Promise.race([look, awaited.promise]);
+  expect(reserved()).toBe(0);
+  compaction.resolve();
+  await look;
+  expect(reserved()).toBeGreaterThan(0);
+});
+
+test("a write that fails while the reserve grows leaves the disk low", async () => {
+  const { spy, start } = await underQuota(3 * MIB);
+  const space = start();
+  let write: Promise<unknown> | undefined;
+  const append = spy.getMockImplementation();
+  spy.mockImplementationOnce(async function (this: FileHandle, bytes) {
+    write = space.run(() => Promise.reject(QUOTA), MIB).catch((error: unknown) => error);
+    await append?.call(this, bytes);
+  });
+  await space.look();
+  expect([await write, space.shortage]).toEqual([QUOTA, expect.stringContaining("little free space")]);
 });
 
 test("a slow attempt to take the reserve does not delay the next one", async () => {

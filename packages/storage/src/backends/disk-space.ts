@@ -40,6 +40,8 @@ export interface SpaceEnvironment {
   measure(): Promise<Usage>;
   /** Resolves when the engine has freed the space that it takes only for a while. */
   settle?(): Promise<void>;
+  /** Resolves when the running compaction has ended. Unlike `settle`, it starts no work. Never rejects. */
+  compacted?(): Promise<void>;
   /** See `Space.reclaimed`. */
   reclaimed?(): Promise<void>;
   /** Called after each measurement, with the free bytes that the engine should suit itself to. */
@@ -81,6 +83,8 @@ export class DiskSpace implements Space {
   #allowedBytes = 0;
   #lookedAt = -Infinity;
   #looks = 0;
+  /** How often the reserve was released. */
+  #releases = 0;
   #turn: Promise<unknown> = Promise.resolve();
   /** The tasks that are being repeated. The released space is theirs, so the reserve does not grow until they have ended. */
   readonly #repeats = new Set<Promise<unknown>>();
@@ -164,6 +168,7 @@ export class DiskSpace implements Space {
   }
 
   async #release(): Promise<void> {
+    this.#releases++;
     this.#isTight = true;
     this.#allowedBytes = 0;
     this.#lack = undefined;
@@ -242,8 +247,12 @@ export class DiskSpace implements Space {
     const wanted = reserveFor(bytes + aheadBytes, this.#diskBytes);
     const held = this.#ballast.bytes;
     const extraBytes = this.#isTight ? Math.min(this.#marginOf(wanted), PROBE_BYTES_MAX) + SLACK_BYTES : 0;
+    // Under a quota this attempt often fills the disk, which would make a running compaction fail.
+    if (this.#isTight && this.#isWorthTrying(wanted + extraBytes)) await this.#environment.compacted?.();
     const isRight = this.#isKept && extraBytes === 0 && held >= wanted && !isFarAbove(held, wanted);
-    if (!isRight && !(await this.#take(wanted, extraBytes))) {
+    const releases = this.#releases;
+    // A write that has met the full disk meanwhile has released what this attempt took.
+    if (!isRight && (!(await this.#take(wanted, extraBytes)) || this.#releases > releases)) {
       this.#isTight = true;
       return false;
     }

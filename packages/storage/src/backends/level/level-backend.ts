@@ -135,6 +135,7 @@ class LevelBackend extends StorageBackend implements Erasable {
         await this.#reclaimer?.idle();
         await database.settle(() => this.doWrite([], false));
       },
+      compacted: async () => await this.#reclaimer?.idle(),
       reclaimed: async () => await this.#reclaimer?.hurry(),
       measured: (freeBytes) => {
         // Reopening would end the one moment that a scan shows.
