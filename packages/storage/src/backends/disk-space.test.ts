@@ -104,13 +104,13 @@ test("a look does not take the released space from a write that is being repeate
 
 test("a look at a tight disk takes no space from a running compaction", async () => {
   const { reserved, start } = await underQuota(3 * MIB);
-  const [awaited, compaction] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  const space = start({ compacted: () => (awaited.resolve(), compaction.promise) });
+  let endCompaction: (() => void) | undefined;
+  const space = start({ compacted: () => new Promise((resolve) => (endCompaction = resolve)) });
   await expect(space.run(() => Promise.reject(QUOTA), MIB)).rejects.toBe(QUOTA);
   const look = space.look();
-  await Promise.race([look, awaited.promise]);
+  await expect.poll(() => endCompaction !== undefined || reserved() > 0).toBe(true);
   expect(reserved()).toBe(0);
-  compaction.resolve();
+  endCompaction?.();
   await look;
   expect(reserved()).toBeGreaterThan(0);
 });
